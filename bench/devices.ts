@@ -16,6 +16,7 @@ const { values } = parseArgs({
 const isQuick = values.quick === true;
 const runs = [
   ["plexo serve --log", 1_000],
+  ["ClientServer", 500],
   ["ClientServer", 6_000],
   ["ClientServer", 10_000],
 ] as const;

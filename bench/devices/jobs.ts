@@ -5,12 +5,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { plexo } from "./plexo.ts";
 import type { Addresses, Ask, Reading } from "./rival.ts";
 import { socketIo } from "./socket-io.ts";
+import type { FirstRequests } from "./table.ts";
 
 const rivals = { "Socket.IO": socketIo, ClientServer: plexo, "plexo serve --log": plexo };
 export type ServerName = keyof typeof rivals;
 
 const publishIntervalMs = 5_000;
 const requestIntervalMs = 200;
+const firstRequestCount = 20;
 /** Beside the permanent devices, five temporary ones join each second, and five leave. */
 const temporary = { prefix: "temporary-", intervalMs: 200, lifeMs: 4_000 } as const;
 /** After an outage, readings can be fresh for a moment before the old connections end. */
@@ -106,6 +108,23 @@ export const deviceJobs = {
       await sleep(requestIntervalMs);
     }
     return await Promise.all(outcomes);
+  },
+
+  /** A new program sends requests to the devices that joined last. The time of the first includes its connection. */
+  async askAsNewProgram(
+    name: ServerName,
+    addresses: Addresses,
+    count: number,
+  ): Promise<FirstRequests> {
+    const ask = await rivals[name].connectRequester(addresses);
+    const startMs = performance.now();
+    const outcomes = [isAnswered(ask, idOf(count - 1))];
+    const replied = outcomes[0]?.then((isReply) => (isReply ? performance.now() - startMs : null));
+    while (outcomes.length < firstRequestCount) {
+      await sleep(requestIntervalMs);
+      outcomes.push(isAnswered(ask, idOf(count - 1 - outcomes.length)));
+    }
+    return { replyMs: (await replied) ?? null, outcomes: await Promise.all(outcomes) };
   },
 };
 

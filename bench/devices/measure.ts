@@ -7,7 +7,7 @@ import { EndProcess } from "../websocket/end-process.ts";
 import { token } from "../websocket/rivals.ts";
 import type { ServerName } from "./jobs.ts";
 import type { Addresses } from "./rival.ts";
-import { limitSeconds, type Row } from "./table.ts";
+import { type FirstRequests, limitSeconds, type Row } from "./table.ts";
 
 /** @param seconds How long the steady traffic is measured, after a warm-up of half that time. The pause is as long. */
 export async function measure(name: ServerName, count: number, seconds: number): Promise<Row> {
@@ -39,6 +39,8 @@ export async function measure(name: ServerName, count: number, seconds: number):
   const staleCount = await readers.call("staleCount");
   const kilobytes = ((await server.call("memory")) - emptyBytes) / count / 1_000;
 
+  const firstRequests = await askAsNewProgram(name, addresses, count);
+
   await server.pause(seconds);
   const pauseSeconds = await readers.call("untilSettled", count, limitSeconds);
 
@@ -59,9 +61,19 @@ export async function measure(name: ServerName, count: number, seconds: number):
     kilobytes,
     staleCount,
     outcomes: [...firstOutcomes, ...outcomes],
+    firstRequests,
     pauseSeconds,
     restartSeconds,
   };
+}
+
+async function askAsNewProgram(
+  name: ServerName,
+  addresses: Addresses,
+  count: number,
+): Promise<FirstRequests> {
+  using program = new EndProcess();
+  return await program.call("askAsNewProgram", name, addresses, count);
 }
 
 export function temporaryFolder(): Disposable & { readonly path: string } {

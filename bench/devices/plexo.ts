@@ -39,6 +39,11 @@ export const plexo: Rival = {
     };
   },
 
+  async connectRequester({ networkUrl }) {
+    const requester = await join(networkUrl);
+    return (request) => requester.ask(Adjust, request, { timeoutMs: requestTimeoutMs });
+  },
+
   async follow(kind, { port, networkUrl }, changed) {
     const reader = kind === "page" ? connectQuietly(port, kind) : await join(networkUrl);
     const state = reader.state(Measured);

@@ -5,7 +5,7 @@ import { z } from "zod";
 export const readingSchema = z.object({ id: z.string(), celsius: z.number() });
 export type Reading = z.infer<typeof readingSchema>;
 
-export const requestTimeoutMs = 10_000;
+export const requestTimeoutMs = 3_000;
 
 export interface Addresses {
   /** Where the server listens for WebSockets. */
@@ -27,6 +27,8 @@ export interface Rival {
   serve(server: Server, addresses: Addresses): Promise<unknown>;
   /** Connects a device that echoes the requests for its id. */
   connectDevice(id: string, addresses: Addresses): Device;
+  /** Connects a program in Node that only sends requests. */
+  connectRequester(addresses: Addresses): Promise<Ask>;
   /** Subscribes to all devices. */
   follow(kind: ReaderKind, addresses: Addresses, changed: Changed): Promise<Ask>;
 }

@@ -5,8 +5,14 @@ import { type Reading, type Rival, requestTimeoutMs } from "./rival.ts";
 
 type Reply = (reading?: Reading) => void;
 
-function connect(port: number, id?: string): ReturnType<typeof io> {
-  return io(`ws://127.0.0.1:${port}/`, { transports: ["websocket"], forceNew: true, auth: { id } });
+/** A device has an id. Any other client may send requests. */
+interface Role {
+  readonly id?: string;
+  readonly isReader?: boolean;
+}
+
+function connect(port: number, auth: Role): ReturnType<typeof io> {
+  return io(`ws://127.0.0.1:${port}/`, { transports: ["websocket"], forceNew: true, auth });
 }
 
 export const socketIo: Rival = {
@@ -25,19 +31,22 @@ export const socketIo: Rival = {
     const addReader = (socket: Socket): void => {
       void socket.join("readers");
       for (const reading of readings.values()) socket.emit("reading", reading);
+    };
+    const addRequester = (socket: Socket): void => {
       socket.on("adjust", (request: Reading, reply: Reply) => {
         devices.get(request.id)?.emit("adjust", request, reply);
       });
     };
     server.on("connection", (socket) => {
-      const { id } = socket.handshake.auth;
+      const { id, isReader } = socket.handshake.auth;
       if (typeof id === "string") addDevice(socket, id);
-      else addReader(socket);
+      else addRequester(socket);
+      if (isReader === true) addReader(socket);
     });
   },
 
   connectDevice(id, { port }) {
-    const socket = connect(port, id);
+    const socket = connect(port, { id });
     let last: Reading | undefined;
     socket.on("adjust", (request: Reading, reply: Reply) => reply(request));
     socket.on("connect", () => socket.emit("reading", last));
@@ -50,8 +59,13 @@ export const socketIo: Rival = {
     };
   },
 
+  async connectRequester({ port }) {
+    const socket = connect(port, {});
+    return (request) => socket.timeout(requestTimeoutMs).emitWithAck("adjust", request);
+  },
+
   async follow(_kind, { port }, changed) {
-    const socket = connect(port);
+    const socket = connect(port, { isReader: true });
     socket.on("reading", ({ id }: Reading) => changed(id, true));
     socket.on("offline", (id: string) => changed(id, false));
     await new Promise<void>((resolve) => socket.once("connect", resolve));
