@@ -87,8 +87,10 @@ export class DatagramSocket {
     const { receive } = options;
     if (receive === undefined) return;
     socket.on("message", (bytes, remote) => {
-      if (options.networks?.ignores(remote.address) === true) return;
-      receive(isDeno ? new Uint8Array(bytes) : bytes, this.#addressOf(remote));
+      const from = this.#addressOf(remote);
+      // The cached text is the same address, and a lookup need not hash it again.
+      if (options.networks?.ignores(this.#fromText) === true) return;
+      receive(isDeno ? new Uint8Array(bytes) : bytes, from);
     });
   }
 

@@ -18,7 +18,7 @@ import {
   sealBytes,
 } from "../../protocol/epgm/sealed-packet.ts";
 import type { SourceCounts } from "../../protocol/epgm/source.ts";
-import { formatTsi } from "../../protocol/epgm/tsi.ts";
+import { formatTsi, type Tsi } from "../../protocol/epgm/tsi.ts";
 import { formatIp } from "../../protocol/ip.ts";
 import { wrongArgument } from "../../util/checks/arguments.ts";
 import { checkCount, checkMilliseconds } from "../../util/checks/ranges.ts";
@@ -59,6 +59,8 @@ export class EpgmChannel {
   readonly #seal: PacketSeal | undefined;
   readonly #refused = { unsealed: 0, forged: 0, sealed: 0 };
   #readCount = 0;
+  /** Consecutive messages mostly come from one source, and formatting its id is slow. */
+  #lastSource: { readonly tsi: Tsi; readonly id: SourceId } | undefined;
   #expectsPeriodic = false;
   #socket: DatagramSocket | undefined;
   #closing: Promise<void> | undefined;
@@ -315,7 +317,7 @@ export class EpgmChannel {
         else this.#send(output.bytes, output.to);
         break;
       case "message":
-        this.#listener.message?.(output.parts, formatTsi(output.tsi));
+        this.#listener.message?.(output.parts, this.#sourceIdOf(output.tsi));
         break;
       case "gap": {
         const { tsi, reason, packetCount } = output;
@@ -331,6 +333,11 @@ export class EpgmChannel {
       default:
         output satisfies never;
     }
+  }
+
+  #sourceIdOf(tsi: Tsi): SourceId {
+    if (this.#lastSource?.tsi !== tsi) this.#lastSource = { tsi, id: formatTsi(tsi) };
+    return this.#lastSource.id;
   }
 
   #isProbe({ bytes, to }: SendDatagram): boolean {

@@ -16,7 +16,7 @@ import { callRoles, isPlainRequest } from "../../protocol/requests/call-mark.ts"
 import { TokenBucket } from "../../protocol/token-bucket.ts";
 import { UsageError } from "../../util/errors.ts";
 import type { ControlPlane } from "./control-plane.ts";
-import { compactMessageOf, type Frames, framesOf, prefaceOf } from "./frames.ts";
+import { CompactEncoder, type Frames, framesOf, prefaceOf } from "./frames.ts";
 import type { MulticastSynapse } from "./synapse.ts";
 
 /** Copies take at most this much, so that they do not slow a fast sender. */
@@ -25,6 +25,7 @@ const copies = { bytesPerSecond: 128 * 1024, burstBytes: 1024 * 1024, overheadBy
 export class MessageForms {
   readonly #control: ControlPlane;
   readonly #messageBytesMax: number;
+  readonly #compact = new CompactEncoder();
   readonly #copyBudget = new TokenBucket(copies.bytesPerSecond, copies.burstBytes);
   /** When each pyplexo node will have sent a heartbeat; undefined after that. */
   #legacyKnownMs: number | undefined;
@@ -48,7 +49,7 @@ export class MessageForms {
     // Only the compact form has the call mark, without which every responder executes a request.
     const needsMark = !isPlainRequest(impulse.call, false);
     if (control.isCompact || (needsMark && control.isAlone)) {
-      const message = compactMessageOf(topicBytes, impulse, bytesMax);
+      const message = this.#compact.encode(topicBytes, impulse, bytesMax);
       if (message.length <= bytesMax) {
         if (!this.#needsCopy(impulse)) return [[message]];
         return [[message], framesOf(topicBytes, impulse, true)];
@@ -76,7 +77,7 @@ export class MessageForms {
   #withOnlyMark(synapse: MulticastSynapse, { bytes, label, call }: Impulse): Frames[] {
     const { topic, topicBytes } = synapse;
     const bare = Impulse.ofBytes(topic, bytes, undefined, label, { call });
-    const message = compactMessageOf(topicBytes, bare, this.#messageBytesMax);
+    const message = this.#compact.encode(topicBytes, bare, this.#messageBytesMax);
     if (message.length <= this.#messageBytesMax) return [[message]];
     synapse.dropped("unsendable", 1, noRoomForMarkError(topic));
     return [];

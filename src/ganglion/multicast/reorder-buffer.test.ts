@@ -27,7 +27,7 @@ class Desk {
 
   arrive(source: SourceId, ...messages: readonly string[]): void {
     if (!this.open.includes(source)) this.open.push(source);
-    for (const message of messages) this.intake.arrive(source, message, 0);
+    for (const message of messages) this.intake.arrive(source, message, { nowMs: () => 0 });
   }
 
   finish(source: SourceId): void {

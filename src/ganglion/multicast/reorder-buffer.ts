@@ -3,6 +3,7 @@
  * address. Queues the messages if a reactant is slow.
  */
 
+import type { Clock } from "../../io/clock.ts";
 import { Handover } from "../../protocol/consensus/handover.ts";
 import type { SourceId } from "../epgm/listener.ts";
 import { Backlog, type BacklogOptions } from "../wire/backlog.ts";
@@ -53,9 +54,12 @@ export class ReorderBuffer<Message> {
     return this.#backlog.depth;
   }
 
-  /** Accepts a message of the type. This may change `deadlineMs`. */
-  arrive(source: SourceId, message: Message, nowMs: number): void {
-    const { sender, stream } = this.#known.get(source) ?? this.#begin(source, nowMs);
+  /**
+   * Accepts a message of the type. This may change `deadlineMs`.
+   * @param clock Read only for the first message of a source.
+   */
+  arrive(source: SourceId, message: Message, clock: Pick<Clock, "nowMs">): void {
+    const { sender, stream } = this.#known.get(source) ?? this.#begin(source, clock.nowMs());
     this.#handover.arrive(sender, stream, message);
   }
 

@@ -5,7 +5,7 @@ import type { Incident } from "../../core/incident.ts";
 import { completeQueueOptions } from "../../core/queue.ts";
 import { impulseIdByteCount, writeImpulseId } from "../../protocol/impulse-id-frame.ts";
 import { PeerError } from "../../util/errors.ts";
-import { compactMessageOf } from "./frames.ts";
+import { CompactEncoder } from "./frames.ts";
 import { ReorderBuffers } from "./reorder-buffers.ts";
 import { MulticastSynapse, type MulticastSynapseOwner } from "./synapse.ts";
 
@@ -58,7 +58,7 @@ test("a message in the compact form is delivered alike, with its trace", () => {
   const impulse = Impulse.ofBytes(topic, Uint8Array.of(1), undefined, label);
   const trace = { traceparent: "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01" };
   impulse.mark({ trace });
-  const message = compactMessageOf(utf8.encode(topic), impulse);
+  const message = new CompactEncoder().encode(utf8.encode(topic), impulse, 2 ** 20);
   intakes.receive(makeSynapse(), [message], source);
   expect(got).toEqual([[[1], { ...label, hops: 2 }, trace]]);
 });

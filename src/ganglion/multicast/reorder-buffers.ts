@@ -42,16 +42,15 @@ export class ReorderBuffers {
    * @throws {PeerError} if the frames are not a message.
    */
   receive(synapse: MulticastSynapse, frames: readonly Uint8Array[], source: SourceId): void {
-    const read = this.#readerOf(synapse, source).read(frames);
-    if (read === undefined) return;
-    const { topic, ...message } = read;
+    const message = this.#readerOf(synapse, source).read(frames);
+    if (message === undefined) return;
     const buffer = this.#bufferOf(synapse);
-    if (!isSameBytes(topic, synapse.topicBytes)) {
+    if (!isSameBytes(message.topic, synapse.topicBytes)) {
       // Two types may temporarily share a group.
       buffer.markOtherType(source);
       return;
     }
-    buffer.arrive(source, message, this.#clock.nowMs());
+    buffer.arrive(source, message, this.#clock);
     this.#reschedule(buffer);
   }
 

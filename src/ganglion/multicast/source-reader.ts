@@ -22,6 +22,7 @@ interface NamedMessage extends Message {
 }
 
 export class SourceReader {
+  #compact = new CompactReader();
   /** Set if the last frames were a preface. */
   #preface: ArrivalMetadata | undefined;
   /** Set if the last frames were a compact message, which a copy may follow. */
@@ -37,7 +38,7 @@ export class SourceReader {
     this.#preface = undefined;
     this.#compactLabel = undefined;
     if (frames.length === 1) {
-      const message = readCompact(frames);
+      const message = this.#readCompact(frames);
       this.#compactLabel = message.label;
       return message;
     }
@@ -51,6 +52,21 @@ export class SourceReader {
     const isCopy =
       label !== undefined && compactLabel !== undefined && isSameId(label, compactLabel);
     return isCopy ? undefined : { topic, payload, label, notes };
+  }
+
+  /** @throws {PeerError} if the compact form is malformed. */
+  #readCompact(frames: Frames): NamedMessage {
+    const reader = this.#compact;
+    try {
+      reader.read(Span.of(frames[0] ?? new Uint8Array()));
+      const { topic, payload, fields } = reader;
+      const label = reader.labelled ? arrivedLabel(reader) : undefined;
+      return { topic: topic.bytes, payload, label, notes: fields && metadataOf(fields) };
+    } finally {
+      reader.release();
+      // On multicast, a topic number is valid for one message. plexo sends none.
+      if (reader.slot !== 0) this.#compact = new CompactReader();
+    }
   }
 }
 
@@ -71,16 +87,6 @@ function readFrames(frames: readonly Uint8Array[]): NamedMessage {
     });
   }
   return { topic, payload, label: id && labelOf(id) };
-}
-
-/** Reads the compact form. @throws {PeerError} if it is malformed. */
-function readCompact([frame = new Uint8Array()]: readonly Uint8Array[]): NamedMessage {
-  // Use a new reader for each message: on multicast, a topic number is valid for one message.
-  const message = new CompactReader();
-  message.read(Span.of(frame));
-  const { topic, payload, fields } = message;
-  const label = message.labelled ? arrivedLabel(message) : undefined;
-  return { topic: topic.bytes, payload, label, notes: fields && metadataOf(fields) };
 }
 
 /** Reads the id and adds one hop. @throws {PeerError} */

@@ -101,7 +101,7 @@ export class RateLimit {
     { isRepair = false }: { readonly isRepair?: boolean } = {},
   ): boolean {
     if (!this.allows(byteCount, nowMs)) return false;
-    const gainedBytes = Math.max(0, nowMs - this.#atMs) * this.#bytesPerMs;
+    const gainedBytes = Math.max(0, nowMs - this.#atMs) * this.#bytesPerMs();
     this.#deficitBytes = Math.max(0, this.#deficitBytes - gainedBytes) + this.#cost(byteCount);
     this.#atMs = Math.max(this.#atMs, nowMs);
     if (!isRepair) this.#sentCount += 1;
@@ -110,8 +110,8 @@ export class RateLimit {
 
   /** When there will be enough tokens for a datagram; in the past if there are. */
   readyMs(byteCount: number): number {
-    const missing = this.#deficitBytes + this.#cost(byteCount) - this.#burstBytes;
-    return this.#atMs + missing / this.#bytesPerMs;
+    const missing = this.#deficitBytes + this.#cost(byteCount) - this.#burstBytes();
+    return this.#atMs + missing / this.#bytesPerMs();
   }
 
   /** Counts packets that `requester` has requested for the first time. */
@@ -129,13 +129,14 @@ export class RateLimit {
     return this.#isForeign ? Math.max(costBytes, fullPacketBytes) : costBytes;
   }
 
-  get #bytesPerMs(): number {
+  // Methods, because Node 20 calls a private getter through its slow runtime, also in optimized code.
+  #bytesPerMs(): number {
     return this.bitsPerSecond / 8_000;
   }
 
-  get #burstBytes(): number {
+  #burstBytes(): number {
     const packets = burstPackets * fullPacketBytes;
-    return this.#isForeign ? packets : Math.max(packets, this.#bytesPerMs * burstMs);
+    return this.#isForeign ? packets : Math.max(packets, this.#bytesPerMs() * burstMs);
   }
 
   #review(nowMs: number): void {

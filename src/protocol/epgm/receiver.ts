@@ -163,7 +163,8 @@ export class EpgmReceiver implements Machine<IncomingDatagram, ReceiverOutput> {
   }
 
   drain(): ReceiverOutput[] {
-    return this.#outputs.splice(0);
+    // Every second call finds nothing, and `splice` is slow even then.
+    return this.#outputs.length === 0 ? [] : this.#outputs.splice(0);
   }
 
   get deadlineMs(): number | undefined {

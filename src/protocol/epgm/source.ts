@@ -239,19 +239,20 @@ export class EpgmSource implements Machine<IncomingDatagram, SourceOutput> {
     this.#window.expire(nowMs);
     this.flush(nowMs);
     if (this.#schedule.deadlineMs <= nowMs) this.#sendHeartbeat(nowMs);
-    if (this.#graceEndsMs <= nowMs) this.#end();
+    if (this.#graceEndsMs() <= nowMs) this.#end();
   }
 
   drain(): SourceOutput[] {
-    return this.#outputs.splice(0);
+    // Every second call finds nothing, and `splice` is slow even then.
+    return this.#outputs.length === 0 ? [] : this.#outputs.splice(0);
   }
 
   get deadlineMs(): number | undefined {
     if (this.#state === "idle" || this.#state === "closed") return undefined;
-    return Math.min(this.#schedule.deadlineMs, this.#graceEndsMs, this.#nextPacketMs());
+    return Math.min(this.#schedule.deadlineMs, this.#graceEndsMs(), this.#nextPacketMs());
   }
 
-  get #graceEndsMs(): number {
+  #graceEndsMs(): number {
     const isLossless = !this.#hasReceivedNak && !this.#isForeign;
     return (
       this.#finishedMs + (isLossless ? Math.min(this.#graceMs, losslessGraceMs) : this.#graceMs)

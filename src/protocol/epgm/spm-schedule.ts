@@ -30,7 +30,7 @@ export class SpmSchedule {
     const responseDueMs = this.#isRequested
       ? this.#sentMs + responsePauseMs
       : Number.POSITIVE_INFINITY;
-    return Math.min(this.#sentMs + ambientMs, this.#heartbeatDueMs, responseDueMs);
+    return Math.min(this.#sentMs + ambientMs, this.#heartbeatDueMs(), responseDueMs);
   }
 
   /** Restarts the series of heartbeat SPMs, because data was sent or the source is closing. */
@@ -58,7 +58,7 @@ export class SpmSchedule {
   sent(nowMs: number): void {
     this.#sentMs = nowMs;
     this.#isRequested = false;
-    while (this.#heartbeatDueMs <= nowMs) this.#heartbeatCount += 1;
+    while (this.#heartbeatDueMs() <= nowMs) this.#heartbeatCount += 1;
   }
 
   /** Whether the last SPM is so old that new receivers may not know the source's address. */
@@ -66,7 +66,7 @@ export class SpmSchedule {
     return nowMs >= this.#sentMs + introductionMs;
   }
 
-  get #heartbeatDueMs(): number {
+  #heartbeatDueMs(): number {
     return this.#beganMs + (heartbeatsMs[this.#heartbeatCount] ?? Number.POSITIVE_INFINITY);
   }
 }

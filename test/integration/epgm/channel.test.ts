@@ -31,3 +31,21 @@ test("a channel does not probe a silent source until it has read its backlog", a
   await nextImmediate();
   expect(hasProbed()).toBe(true);
 });
+
+test("messages of alternating senders arrive with their own source ids", async () => {
+  const [port, group] = [await freePort(), someGroup()];
+  const [sender, receiver] = [await openOnLoopback(port), await openOnLoopback(port)];
+  onTestFinished(async () => {
+    await Promise.all([sender, receiver].map((node) => node.close({ lingerMs: 0 })));
+  });
+  const sources: string[] = [];
+  await receiver.join(group, { message: (_parts, source) => sources.push(source) });
+  // The ids of one node's channels differ only in the port.
+  const [one, other] = [await sender.join(group), await sender.join(group)];
+  const order = [one, one, other, one, other];
+  for (const [index, channel] of order.entries()) {
+    await channel.send([Uint8Array.of(1)]);
+    while (sources.length <= index) await nextImmediate();
+  }
+  expect(sources).toEqual(order.map(({ source }) => source));
+});
