@@ -31,7 +31,7 @@ async function startFleet(deviceCount: number) {
   await expect
     .poll(() => network.type(Target.name)?.listeners.filter((it) => it.answerTopic).length)
     .toBe(deviceCount);
-  return { network, devices, join, ask };
+  return { network, devices, join, ask, call };
 }
 
 /** Collects the senders whose descriptions the server reads from now on. */
@@ -63,6 +63,16 @@ test("a join and a departure read the descriptions of only a few devices", async
   await expect.poll(uses).toBe(0);
   // The device itself, the server, and two representatives for each of the three topics.
   expect(visited.size).toBeLessThanOrEqual(8);
+});
+
+test("a join does not review the values of the other devices", async () => {
+  const { network, join, call } = await startFleet(16);
+  expect(await call(`/state/${Celsius.name}`)).toMatchObject({ status: 200 });
+  const all = vi.spyOn(SubscriberView.prototype, "all");
+  onTestFinished(() => all.mockRestore());
+  await join("new");
+  await expect.poll(() => network.type(Celsius.name)?.senders).toHaveLength(17);
+  expect(all.mock.calls.flat()).not.toContain("7");
 });
 
 test("a request finds a device that has just joined", async () => {
