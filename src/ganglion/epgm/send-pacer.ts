@@ -13,19 +13,12 @@ const sentMax = 24;
 /** The limit while there is a receive backlog. Not 0, or other nodes could silence this node. */
 const sentMaxBehind = 4;
 
-/**
- * A quiet node sends this many datagrams before it counts them, because counting needs a callback in
- * the next tick. Together with `sentMax`, they are still fewer than a socket reads per tick.
- */
-const uncountedMax = 7;
-
 /** If one socket delivers this many datagrams in a tick, there may be a backlog. */
 const readMax = 32;
 
 export class SendPacer {
   readonly #turn = new CoalescedImmediate(() => this.#renew());
   #left = sentMax;
-  #uncountedLeft = 0;
   /** Sources that have more to send, in round-robin order. */
   readonly #waiting = new Set<() => void>();
   /** The socket read last, and how many datagrams it delivered in a row. */
@@ -35,12 +28,6 @@ export class SendPacer {
 
   /** Whether a datagram may be sent now. If not, `resume` is called when sending may continue. */
   take(resume: () => void): boolean {
-    // A quiet node reads little more than its own datagrams.
-    const isQuiet = !this.#isBehind && this.#readCount <= uncountedMax;
-    if (isQuiet && this.#uncountedLeft > 0) {
-      this.#uncountedLeft -= 1;
-      return true;
-    }
     this.#turn.schedule();
     if (this.#left === 0) {
       this.#waiting.add(resume);
@@ -65,11 +52,9 @@ export class SendPacer {
   }
 
   #renew(): void {
-    const hasCountedOne = this.#left === sentMax - 1;
-    this.#uncountedLeft = hasCountedOne && !this.#isBehind ? uncountedMax : 0;
     this.#left = this.#isBehind ? sentMaxBehind : sentMax;
     this.#isBehind = false;
-    this.#readCount = 0;
+    this.#reader = undefined;
     for (const resume of this.#waiting) {
       if (this.#left === 0) return;
       // A source that has more to send goes to the end of the queue.

@@ -1,6 +1,5 @@
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { SendPacer } from "../../../src/ganglion/epgm/send-pacer.ts";
-import { CoalescedImmediate } from "../../../src/io/immediate.ts";
 import { freePort } from "../../support/free-port.ts";
 import { openOnLoopback, someGroup } from "../../support/multicast.ts";
 
@@ -60,62 +59,4 @@ test("a node that has not read everything sends less, but is not silenced", asyn
   const least = Math.min(...shares);
   expect(least).toBeGreaterThan(0);
   expect(least).toBeLessThan(whole);
-});
-
-/** Sends one datagram in each of some ticks, and reads it back. */
-async function sendSingles(pace: SendPacer, count: number): Promise<void> {
-  for (let index = 0; index < count; index += 1) {
-    expect(pace.take(() => {})).toBe(true);
-    pace.read("a socket");
-    await nextTurn();
-  }
-}
-
-/** How many datagrams may be sent at once. */
-function burstOf(pace: SendPacer): number {
-  let count = 0;
-  while (pace.take(() => {})) count += 1;
-  return count;
-}
-
-test("few single datagrams need a callback in the next tick", async () => {
-  const pace = new SendPacer();
-  const schedule = vi.spyOn(CoalescedImmediate.prototype, "schedule");
-  onTestFinished(() => schedule.mockRestore());
-  await sendSingles(pace, 80);
-  expect(schedule).toHaveBeenCalledTimes(10);
-});
-
-test("a burst after single datagrams is not shortened, and can be read in one tick", async () => {
-  const whole = burstOf(new SendPacer());
-  for (let count = 1; count <= 40; count += 1) {
-    const pace = new SendPacer();
-    await sendSingles(pace, count);
-    const burst = burstOf(pace);
-    expect(burst).toBeGreaterThanOrEqual(whole);
-    expect(burst).toBeLessThan(readInTurn);
-    await nextTurn();
-    expect(burstOf(pace)).toBe(whole);
-  }
-});
-
-test("reads between single datagrams do not add up to a backlog", async () => {
-  const whole = burstOf(new SendPacer());
-  for (let tickCount = 1; tickCount <= 10; tickCount += 1) {
-    const pace = new SendPacer();
-    for (let tick = 0; tick < tickCount; tick += 1) {
-      for (let count = 0; count < 10; count += 1) pace.read("a socket");
-      await sendSingles(pace, 1);
-    }
-    expect(burstOf(pace)).toBeGreaterThanOrEqual(whole);
-  }
-});
-
-test("a quiet node throttles in the tick after it gets a backlog", async () => {
-  const pace = new SendPacer();
-  await sendSingles(pace, 1);
-  for (let count = 0; count < readInTurn; count += 1) pace.read("a socket");
-  pace.read("another socket");
-  await sendSingles(pace, 1);
-  expect(burstOf(pace)).toBe(4);
 });
