@@ -84,9 +84,12 @@ export async function ask(
       else if (hasNats) isAnswered = await sendBlindly(defaultReplyTopic(topic), send);
     }
     if (isAnswered === undefined) {
-      network = new Network(plexus);
+      network = new Network(plexus, { skipsCounters: true });
       const announced = await findAnswerTopic(network, type, leftMs(), options.via, shell);
-      isAnswered = await send(givenTopic ?? announced);
+      const answerTopic = givenTopic ?? announced;
+      // The reply would queue behind the descriptions of all other programs.
+      if (![topic, answerTopic].some((each) => payloadFormatOf(each).needsSchema)) network.close();
+      isAnswered = await send(answerTopic);
     }
   } finally {
     network?.close();

@@ -105,6 +105,7 @@ export class Subscribers {
       for (const [index, publication] of all.entries()) {
         if ((index + 1) % sendersPerTick === 0) {
           await (subscriber.isPaced && needsSnapshot ? pause() : nextImmediate());
+          if (this.#byTopic.get(topic)?.get(follow.from) !== subscriber) return;
           // The requester has added a topic, and has begun its collection again.
           if (subscriber.isPaced && subscriber.needsSnapshot && subscriber.unconfirmed) break;
         }
