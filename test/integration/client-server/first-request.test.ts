@@ -5,7 +5,8 @@ import { Neuron, openGanglion, Plexus, Question } from "plexo";
 import { connect } from "plexo/client";
 import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
-import { expect, onTestFinished, test } from "vitest";
+import { msgpackCodec } from "plexo/msgpack";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { ByteWriter } from "../../../src/protocol/byte-writer.ts";
 import { answersTopic } from "../../../src/protocol/requests/control-priority.ts";
 import { keyHashOf } from "../../../src/protocol/requests/sought-keys.ts";
@@ -14,7 +15,7 @@ import { brewery, Note, startServer } from "./wire.ts";
 
 const patient = { timeoutMs: 60_000 };
 const deviceCount = 300;
-const last = `d${deviceCount - 1}`;
+const last = "last";
 const plain = jsonCodec<{ id: string }>();
 const secret = encryptedCodec(plain, [{ id: 1, key: new Uint8Array(32) }]);
 
@@ -85,7 +86,7 @@ test("the offer for a request's key comes first, also if the server has another 
 
 test("a responder for all keys gets no request of a device, and its offers do not wait", async () => {
   const [Adjust, Count] = [questionOf("Adjust"), questionOf("Count", plain, {})];
-  const { requester, join, offersBefore } = await startFleet(Adjust);
+  const { requester, join, offersBefore } = await startFleet(Adjust, 2 * deviceCount);
   const service = join();
   await service.answer(Adjust, () => ({ id: "any" })).ready;
   await service.answer(Count, () => ({ id: "count" })).ready;
@@ -93,8 +94,8 @@ test("a responder for all keys gets no request of a device, and its offers do no
   const replies = [Adjust, Count].map((each) => requester.ask(each, { id: last }, patient));
 
   expect(await Promise.all(replies)).toEqual([{ id: last }, { id: "count" }]);
-  expect(offersBefore(Count.answered.name)).toBeLessThan(deviceCount / 2);
-  expect(offersBefore(`["${last}"]`)).toBeLessThan(deviceCount / 2);
+  expect(offersBefore(Count.answered.name)).toBeLessThan(deviceCount);
+  expect(offersBefore(`["${last}"]`)).toBeLessThan(deviceCount);
 });
 
 test.for([
@@ -137,4 +138,23 @@ test("`askAll` ends the pacing of the offers, and later keys do not start it aga
   expect(await all).toHaveLength(1);
   expect(hints.slice(0, 2)).toEqual(["keys", "all"]);
   expect(hints.slice(2)).not.toContain("keys");
+});
+
+test("a requester that cannot read the key tries the responders in the order of their joins", async () => {
+  const [Adjust, Blind] = [{ key: "id" as const }, {}].map((each) =>
+    questionOf("Adjust", msgpackCodec(), each),
+  );
+  const { requester, join } = await startFleet(Adjust, 1);
+  await join().answer(Adjust, () => ({ id: "any" })).ready;
+
+  expect(await requester.ask(Blind, { id: last }, patient)).toEqual({ id: last });
+});
+
+test("the offers of a small fleet need no timer", async () => {
+  const Adjust = questionOf("Adjust");
+  const { plexus } = await startFleet(Adjust, 100);
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+
+  expect(await plexus.ask(Adjust, { id: last }, patient)).toEqual({ id: last });
 });

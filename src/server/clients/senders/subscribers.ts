@@ -23,6 +23,8 @@ interface Subscriber {
 const sendersPerTick = 25;
 /** A requester reads that many offers in less time, so that its replies do not queue behind them. */
 const pauseMs = 15;
+/** So few offers delay no reply for long. */
+const unpacedMax = 500;
 
 export class Subscribers {
   readonly #link: Link;
@@ -86,10 +88,23 @@ export class Subscribers {
     subscriber.isPaced = true;
     const hashes = new Set(keyHashes);
     for (const publication of this.#publications.of(answersTopic)) {
-      if (!publication.sender.offers?.namesAnyKey(topic, hashes)) continue;
-      this.#publications.sendSnapshot(publication, subscriber.follow.from, -1);
-      this.#publications.sendHeartbeat(publication);
+      if (publication.sender.offers?.namesAnyKey(topic, hashes))
+        this.#sendAhead(publication, subscriber.follow);
     }
+  }
+
+  /** A request cannot seek an offer without keys, so one for each type must not wait for the pace. */
+  #sendWithoutKeys(follow: Follow): void {
+    const all = this.#publications.of(answersTopic);
+    for (const topic of follow.keys ?? []) {
+      const publication = all.find(({ sender }) => sender.offers?.takesAllKeys(topic));
+      if (publication !== undefined) this.#sendAhead(publication, follow);
+    }
+  }
+
+  #sendAhead(publication: Publication, { from }: Follow): void {
+    this.#publications.sendSnapshot(publication, from, -1);
+    this.#publications.sendHeartbeat(publication);
   }
 
   async #serve(subscriber: Subscriber): Promise<void> {
@@ -97,17 +112,21 @@ export class Subscribers {
     while (subscriber.needsSnapshot || subscriber.unconfirmed) {
       const { follow, needsSnapshot, unconfirmed } = subscriber;
       const { topic } = follow;
-      const wanted = this.#publications.of(topic).filter((each) => wants(follow, each));
-      const all = topic === answersTopic ? withKeysLast(wanted, follow) : wanted;
+      const all = this.#publications.of(topic).filter((each) => wants(follow, each));
+      const mayPace = needsSnapshot && all.length > unpacedMax;
+      let hasPaused = false;
       subscriber.needsSnapshot = false;
       subscriber.unconfirmed = undefined;
       if (unconfirmed) this.#confirm(unconfirmed, this.#link.id, -1, all[0]);
       for (const [index, publication] of all.entries()) {
         if ((index + 1) % sendersPerTick === 0) {
-          await (subscriber.isPaced && needsSnapshot ? pause() : nextImmediate());
+          const pauses = mayPace && subscriber.isPaced === true;
+          if (pauses && !hasPaused) this.#sendWithoutKeys(follow);
+          hasPaused ||= pauses;
+          await (pauses ? pause() : nextImmediate());
           if (this.#byTopic.get(topic)?.get(follow.from) !== subscriber) return;
           // The requester has added a topic, and has begun its collection again.
-          if (subscriber.isPaced && subscriber.needsSnapshot && subscriber.unconfirmed) break;
+          if (hasPaused && subscriber.needsSnapshot && subscriber.unconfirmed) break;
         }
         const { sender, cache } = publication;
         const isLive = sender.publications.get(topic) === publication;
@@ -144,13 +163,6 @@ export class Subscribers {
 /** A subscription to descriptions or offers can name topics as its keys. */
 function wants({ keys }: Follow, { sender }: Publication): boolean {
   return keys?.some((topic) => sender.host.synapses.has(topic)) ?? true;
-}
-
-/** A request cannot seek an offer without keys, so those must not wait behind the others. */
-function withKeysLast(offers: readonly Publication[], { keys: topics }: Follow): Publication[] {
-  const takesAllKeys = ({ sender }: Publication): boolean =>
-    topics?.some((topic) => sender.offers?.takesAllKeys(topic)) === true;
-  return [...offers.filter(takesAllKeys), ...offers.filter((each) => !takesAllKeys(each))];
 }
 
 function pause(): Promise<void> {
