@@ -127,6 +127,12 @@ export class Destination {
     await removeFile(partPath(this.#settings.path, this.#lastNumber--));
   }
 
+  /** Like `prune`, for a logger that a full disk has stopped for this long. */
+  async pruneWhilePaused(pausedMs: number): Promise<void> {
+    this.#share.paused(pausedMs);
+    await this.prune(this.partBytesMax);
+  }
+
   /** Call this when a part has been replaced. */
   forgetSize(path: string): void {
     this.#sizes.delete(path);

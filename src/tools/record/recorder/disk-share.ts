@@ -3,8 +3,8 @@
 /** A small disk keeps room for three parts of at least this size. */
 const reserveBytes = 64e6;
 
-/** A disk that stays full for longer after a start is taken to be too small, so that the log rotates. */
-const fullStartMsMax = 3_600_000;
+/** A disk that stays full for longer is taken to be too small, so that the log rotates. */
+const fullMsMax = 3_600_000;
 
 /** The log and its disk, at one moment. */
 export interface Usage {
@@ -28,7 +28,7 @@ export class DiskShare {
   readonly #limitBytes: number;
   /** The largest total in this run. */
   #peakBytes = 0;
-  /** The most room that the log has had in this run. */
+  /** The most room that the log has had in this run, or since its last long pause. */
   #bestRoomBytes = 0;
   /** The size of a disk that was full at the start, until it has room or stays full. Otherwise 0. */
   #fullDiskBytes = 0;
@@ -52,13 +52,18 @@ export class DiskShare {
     if (usage.freeBytes < wantedBytesOf(usage) / 3) this.#fullDiskBytes = diskBytes;
   }
 
+  /** The logger has been unable to write for this long. */
+  paused(durationMs: number): void {
+    if (durationMs > fullMsMax) this.#bestRoomBytes = 0;
+  }
+
   decide(usage: Usage): Share {
     const { totalBytes, freeBytes } = usage;
     const wantedBytes = wantedBytesOf(usage);
     this.#peakBytes = Math.max(this.#peakBytes, totalBytes);
     this.#bestRoomBytes = Math.max(this.#bestRoomBytes, totalBytes + freeBytes);
     const hasRoom = wantedBytes > 0 && freeBytes >= wantedBytes;
-    if (hasRoom || usage.nowMs > this.#startMs + fullStartMsMax) this.#fullDiskBytes = 0;
+    if (hasRoom || usage.nowMs > this.#startMs + fullMsMax) this.#fullDiskBytes = 0;
     const roomBytes = Math.max(this.#bestRoomBytes, this.#fullDiskBytes);
     // A small log has not filled the disk, and a program that keeps filling it must not cost all.
     const bytesMin = Math.max(Math.min(roomBytes, this.#limitBytes) / 10, this.#peakBytes / 2);

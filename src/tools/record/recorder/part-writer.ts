@@ -55,6 +55,8 @@ export class PartWriter {
   #part: Part | undefined;
   /** Defined while the disk is full: when to try again, by the monotonic clock. */
   #retryMs: number | undefined;
+  /** When the disk last became full. */
+  #pausedAtMs = Number.POSITIVE_INFINITY;
   /** Messages that a full disk has cost, and that no part counts yet. */
   #unrecordedCount = 0;
   #lastMs = 0;
@@ -276,6 +278,7 @@ export class PartWriter {
     const { isLogger, path, onWarning } = this.#settings;
     if (!isLogger || !isDiskFull(cause)) throw cause;
     if (this.#retryMs === undefined) {
+      this.#pausedAtMs = systemClock.nowMs();
       onWarning(`the disk of ${path} is full; messages are lost until there is room`);
     }
     this.#retryMs = 0;
@@ -284,7 +287,7 @@ export class PartWriter {
 
   async #hasRoom(): Promise<boolean> {
     const { path, onWarning } = this.#settings;
-    await this.#destination.prune(this.#destination.partBytesMax);
+    await this.#destination.pruneWhilePaused(systemClock.nowMs() - this.#pausedAtMs);
     const hasRoom = (await freeBytesBeside(path)) >= resumeBytes;
     this.#retryMs = hasRoom ? undefined : systemClock.nowMs() + retryMs;
     if (hasRoom)

@@ -342,6 +342,31 @@ test("a disk that stays full for an hour after a start is too small, and gets ro
   expect(warnings.at(-1)).toContain(deleted(0, firstDay - 1));
 });
 
+test("a small log whose room is gone for good records again after an hour", async (context) => {
+  mountDisk(context, "8m");
+  await recordAll({ partMs: dayMs }, range(60).map(dayOfNoise));
+  const recorder = await open({ totalBytesMax: 20e9, partMs: dayMs });
+  const writeAfter = async (pauseMs, day) => {
+    vi.spyOn(systemClock, "nowMs").mockReturnValue(systemClock.nowMs() + pauseMs);
+    await recorder.write(dayOfNoise(day));
+    await recorder.flush();
+  };
+  fillDisk();
+  await writeAfter(0, 60);
+  await writeAfter(hourMs / 2, 61);
+  expect([recorder.isDiskFull, warnings.join()]).toEqual([
+    true,
+    expect.not.stringContaining("were deleted"),
+  ]);
+
+  await writeAfter(hourMs, 62);
+  await recorder.close();
+
+  const days = (await messagesOf(path)).map(({ sequence }) => sequence);
+  expect([days[0] <= 30, days.at(-1)]).toEqual([true, 62]);
+  expect(warnings.join()).toContain(deleted(0, days[0] - 1));
+});
+
 test("a larger log shrinks to a tenth of its room, and names the days that it deletes", async (context) => {
   mountDisk(context, "1500k");
   await recordAll({ partMs: dayMs }, range(20).map(dayOfNoise));
