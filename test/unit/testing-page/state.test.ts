@@ -18,5 +18,5 @@ test("the thermostat cools a warm tank until it is cold", async () => {
   }
 
   expect(changes).toEqual([true, false]);
-  expect(cooling.get("A")).toEqual({ tank: "A", isOn: false });
+  expect(cooling.fresh("A")).toEqual({ tank: "A", isOn: false });
 });

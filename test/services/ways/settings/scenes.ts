@@ -49,7 +49,7 @@ export const scenes: readonly Scene[] = [
     },
   },
   {
-    promise: "Any way in changes the site's setting",
+    promise: "Every writer changes the same setting",
     async run({ site, newKeys }) {
       const writers = siteWritersOf(site);
       for (const other of writers) {
