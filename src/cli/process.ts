@@ -9,6 +9,12 @@ import { isPrivateChild } from "./private-child.ts";
 import { run } from "./program.ts";
 import { exitCodes, Interruption, type Shell } from "./shell.ts";
 
+/**
+ * How long the event loop may drain after a command. On Windows, `process.exit()` can abort Node 23
+ * and later during background work, so that work gets time to end. Elsewhere it is not worth a wait.
+ */
+const drainMsMax = process.platform === "win32" ? 250 : 1;
+
 /** Runs the program, and then exits the process. */
 export function start(): void {
   const interruption = new AbortController();
@@ -29,17 +35,26 @@ export function start(): void {
   // A reader that closes the pipe early, as in `plexo help | head`, is not a failure.
   for (const stream of [stdout, stderr]) stream.on("error", () => {});
 
+  let finalCode: number | undefined;
   process.on("uncaughtException", (cause) => {
-    process.exit(reportFailure(cause, "plexo help", shell));
+    // Leftover work cannot change the result of a command that has finished.
+    process.exit(finalCode ?? reportFailure(cause, "plexo help", shell));
   });
 
   // Applies if the process exits before the command has finished.
   process.exitCode = exitCodes.failed;
   void run(args, shell).then((exitCode) => {
-    // A module loaded by `schema` may keep the process alive, so exit explicitly once all output is
-    // written.
-    stderr.write("", () => process.exit(exitCode));
+    stderr.write("", () => {
+      finalCode = exitCode;
+      exitWhenDrained(exitCode);
+    });
   });
+}
+
+/** Forces the exit only if something keeps the process alive, such as a module that `schema` has loaded. */
+function exitWhenDrained(exitCode: number): void {
+  process.exitCode = exitCode;
+  setTimeout(() => process.exit(exitCode), drainMsMax).unref();
 }
 
 /** At its exit, Node restores the settings of a terminal, and aborts if that has closed. */

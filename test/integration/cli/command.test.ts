@@ -83,6 +83,16 @@ describe("the command plexo, as processes,", () => {
     }
   });
 
+  test("lets its event loop drain, because process.exit() can abort Node on Windows", async () => {
+    const probe = `Object.defineProperty(process, "platform", { value: "win32" });
+      process.once("beforeExit", () => console.log("drained"));`;
+    const wrong = command.start(["--no-such-option"], {
+      import: `data:text/javascript,${encodeURIComponent(probe)}`,
+    });
+    expect(await wrong.exitCode).toBe(2);
+    expect(wrong.stdout.lines).toEqual(["drained"]);
+  });
+
   test("runs from a bundle in CommonJS, where import.meta has no url", async () => {
     const folder = mkdtempSync(join(tmpdir(), "plexo-"));
     try {
