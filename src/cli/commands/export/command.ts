@@ -11,6 +11,10 @@ Each type becomes a table: a sheet of OUT.xlsx, or a file OUT.TOPIC.csv. A
 single type goes to OUT.csv itself. Prefer XLSX for spreadsheets: CSV has no
 types, so they may read the text 007 as a number.
 
+In CSV, a text that begins with =, +, - or @ gets a leading apostrophe, so that
+no spreadsheet runs it as a formula. For exact values, a program can read the
+JSON lines of: npx plexo play FILE TOPIC --speed max
+
 With --every, each sender and key has a row with the means of its numbers. A
 text that varies within those means is left empty, and --by splits the rows by
 it. The intervals of 1w start on Mondays.
