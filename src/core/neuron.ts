@@ -300,6 +300,7 @@ export function checkNeuron(neuron: Neuron, call: string): void {
   if (neuron instanceof Neuron) return;
   const what = `the neuron given to ${call}`;
   checkNeuronCopy(what, neuron);
+  if (isQuestion(neuron)) throw questionError(what, { given: neuron });
   throw wrongArgument(
     what,
     neuron,
@@ -313,6 +314,21 @@ export function checkNeuron(neuron: Neuron, call: string): void {
 export function checkNeuronCopy(what: string, given: unknown): void {
   checkNotFromOtherCopy(what, given, ["typeName", "namespace", "codec"]);
 }
+
+/** Checks the shape, because the module of `Question` imports this one. */
+export function isQuestion(given: unknown): boolean {
+  return (given as { readonly asked?: unknown } | null | undefined)?.asked instanceof Neuron;
+}
+
+/** The error for a `Question` in the place of a neuron. */
+export function questionError(what: string, details: Record<string, unknown>): UsageError {
+  const advice = "use ask to send a request, and answer to handle requests";
+  return new UsageError(`${what} is a Question; ${advice}`, { details });
+}
+
+/** How to make a type kept. It omits key functions, which other languages cannot run. */
+export const keepAdvice =
+  'keep: "FIELD" with the name of the key field, or keep: true for a single value';
 
 /** @throws {UsageError} */
 export function keyInField(value: unknown, field: string, topic: string): string {
@@ -335,6 +351,15 @@ function checkNeuronOptions<T>(options: NeuronOptions<T>): void {
   // a boolean or the name of a field.
   const given = (options as typeof options | null)?.keep;
   const isOther = typeof given === "boolean" || (typeof given === "string" && given !== "");
+  if (
+    !isOther &&
+    given !== undefined &&
+    typeof given !== "function" &&
+    Object.hasOwn(options, "keep")
+  ) {
+    const expected = "the name of the key field, a boolean or a function";
+    throw wrongArgument("the option keep of Neuron", given, expected);
+  }
   checkOptions("Neuron", isOther ? { ...options, keep: undefined } : options, neuronOptionTable);
   const { keep, durable, staleAfterMs, historyMs, usesSentKeys, mismatch } = options;
   if (mismatch !== undefined) checkChoice("mismatch", mismatch, ["strict", "refuse", "accept"]);
@@ -345,10 +370,9 @@ function checkNeuronOptions<T>(options: NeuronOptions<T>): void {
   const [option] =
     Object.entries({ durable, staleAfterMs, usesSentKeys }).find(([, is]) => is) ?? [];
   if (option === undefined || keep) return;
-  throw new UsageError(
-    `the option ${option} of Neuron applies to kept values; add keep: true, or a function that returns the key`,
-    { details: { option } },
-  );
+  throw new UsageError(`the option ${option} of Neuron applies to kept values; add ${keepAdvice}`, {
+    details: { option },
+  });
 }
 
 function checkCodec(codec: Codec<unknown>): void {

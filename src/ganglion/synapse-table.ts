@@ -2,7 +2,7 @@
  * The synapses of one ganglion by topic, and the pattern subscriptions that apply to new topics.
  */
 
-import { checkNeuronCopy, type Neuron } from "../core/neuron.ts";
+import { checkNeuronCopy, isQuestion, type Neuron, questionError } from "../core/neuron.ts";
 import type { Receptor } from "../core/receptor.ts";
 import type { Synapse } from "../core/synapse.ts";
 import { isPattern, matches, type TopicPattern } from "../core/topic.ts";
@@ -151,10 +151,12 @@ export class SynapseTable<S extends Synapse> {
       );
     }
     checkNeuronCopy(what, instance);
+    const className = nameOfInstance(instance);
+    if (isQuestion(instance)) throw questionError(what, { className });
     throw new UsageError(
-      `no neuron known here was made from class ${nameOfInstance(instance)}; adapt it first, ` +
-        "or use transmit(neuron, value)",
-      { details: { className: nameOfInstance(instance) } },
+      `no neuron known here was made from class ${className || "without a name"}; ` +
+        "use transmit(neuron, value), or adapt the neuron first",
+      { details: { className } },
     );
   }
 

@@ -116,6 +116,8 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
     this.#listener = new WebSocketListener(loadWs("WebSocketServerGanglion"), {
       path,
       protocol: subprotocol,
+      otherProtocolAdvice:
+        "this server accepts only a plexus, as from Plexus.open(url), and a client needs a ClientServer or plexo serve",
       frameBytesMax: frameBytesFull + messageBytesMax + 2 * headBytesMax,
       refusalOf: (request) => {
         const refusal = filter.refusalOf(request);

@@ -40,7 +40,10 @@ export function openSocketOf(library: WsLibrary, { headers, ca }: NodeSocketOpti
       const refusal = received[refusalHeader];
       adapted.abort(0);
       if (typeof refusal === "string" && statusCode === 403) events.closed(4403, refusal);
-      else events.closed(1006, `the server responded with HTTP status ${statusCode}`);
+      else {
+        const why = typeof refusal === "string" ? `: ${refusal}` : "";
+        events.closed(1006, `the server responded with HTTP status ${statusCode}${why}`);
+      }
     });
     return {
       ...adapted,

@@ -43,6 +43,8 @@ export type StartSocket = (events: FrameSocketEvents) => AcceptedSocket;
 export interface WebSocketListenerOptions {
   readonly path: string;
   readonly protocol: string;
+  /** What to do instead, for a peer that offers another subprotocol. */
+  readonly otherProtocolAdvice: string;
   readonly frameBytesMax: number;
   /** @returns Why the request is forbidden; undefined to upgrade it. */
   refusalOf(request: UpgradeRequest): string | undefined;
@@ -146,7 +148,8 @@ export class WebSocketListener {
     if (refusal !== undefined) refuse(socket, 403, refusal);
     else if (chosen === undefined) {
       const protocols = atPath.map(({ protocol }) => protocol).join(" or ");
-      refuse(socket, 400, `the subprotocol must be ${protocols}`);
+      const advice = atPath.length === 1 ? `; ${this.#options.otherProtocolAdvice}` : "";
+      refuse(socket, 400, `the subprotocol must be ${protocols}${advice}`);
     } else {
       this.#upgrader.handleUpgrade(request, socket, head, (upgraded) => {
         // "as": an HTTP server's connections are sockets.

@@ -1,6 +1,6 @@
 /** Checks the arguments of the calls for kept values. */
 
-import { checkNeuron, type Neuron } from "../../core/neuron.ts";
+import { checkNeuron, keepAdvice, type Neuron } from "../../core/neuron.ts";
 import { hasFunctions, wrongArgument } from "../../util/checks/arguments.ts";
 import { checkOptions } from "../../util/checks/options.ts";
 import { UsageError } from "../../util/errors.ts";
@@ -8,7 +8,7 @@ import type { Store } from "./store.ts";
 
 export function differentKeepError({ name: topic }: Neuron): UsageError {
   return new UsageError(
-    `${topic} has two neurons here, one with keep: true and one with a function; give both the same keep`,
+    `${topic} has two neurons here, one with keep: true and one with keys; give both the same keep`,
     { details: { topic } },
   );
 }
@@ -24,10 +24,9 @@ export function noNeuronError(topic: string): UsageError {
 export function checkKept(call: string, neuron: Neuron): void {
   checkNeuron(neuron, call);
   if (neuron.isKept) return;
-  throw new UsageError(
-    `${neuron.name} is not kept; give its Neuron the option keep: true, or a function that returns the key`,
-    { details: { topic: neuron.name } },
-  );
+  throw new UsageError(`${neuron.name} is not kept; give its Neuron the option ${keepAdvice}`, {
+    details: { topic: neuron.name },
+  });
 }
 
 interface WithdrawOptions {

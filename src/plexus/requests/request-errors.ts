@@ -45,6 +45,8 @@ export interface Absence {
   readonly disconnected: string | undefined;
   readonly loss: Loss | undefined;
   readonly isInboxDenied: boolean;
+  /** False if a command or a server asks for its caller, who has no option `match`. */
+  readonly canMatch: boolean;
   readonly nowMs: number;
 }
 
@@ -68,9 +70,8 @@ function explain(absence: Absence): readonly [cause: string, text: string] {
     return [cause, ` now: the plexus ${loss.id} ${what} ${seconds} s ago`];
   }
   if (absence.key !== undefined) return ["never-seen", "; call answer() with this key"];
-  const advice =
-    "; call answer() with this question in another program, or give ask the option match if " +
-    "that program only reacts and transmits";
+  const match = ", or give ask the option match if that program only reacts and transmits";
+  const advice = `; call answer() with this question in another program${absence.canMatch ? match : ""}`;
   const denied = ". NATS services cannot be asked: this user may not subscribe to its inbox";
   return ["never-seen", isInboxDenied ? advice + denied : advice];
 }

@@ -115,7 +115,9 @@ describe("options", () => {
   });
 
   test("are not a URL, for which there is another call", () => {
-    expect(() => check("pair://127.0.0.1:5580")).toThrow(/; for a URL there is openGanglion$/);
+    expect(() => check("pair://127.0.0.1:5580")).toThrow(
+      /; for a URL, use await Plexus\.open\(url\)$/,
+    );
   });
 
   test("may be an instance of a class, also one with accessors alone", () => {

@@ -108,7 +108,7 @@ function isPlainlyValid(given: unknown, table: Table): boolean {
 function checkTable(subject: string, what: string, given: unknown, table: Table): void {
   if (!canBeOptions(given, table)) {
     const isUrl = typeof given === "string" && /^[a-z+]+:\/\//.test(given);
-    const hint = isUrl ? "; for a URL there is openGanglion" : "";
+    const hint = isUrl ? "; for a URL, use await Plexus.open(url)" : "";
     throw wrongArgument(subject, given, `an object with any of: ${namesIn(table)}${hint}`);
   }
   for (const [name, value] of Object.entries(given)) {

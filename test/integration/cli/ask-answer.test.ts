@@ -115,3 +115,25 @@ test("nobody answers, or the question is wrong", async () => {
   const wrong = await new TestShell().run("ask", Stock.name, "{tank}");
   expect(wrong).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(/not JSON/) });
 });
+
+test("ask recommends its own options, not those of the library", async () => {
+  const url = await way();
+  const office = openPlexus({ ganglia: [await openGanglion(`${url}?bind`)] });
+  const ask = (...options: readonly string[]) =>
+    new TestShell().run("ask", Stock.name, '{"tank":"A"}', "--via", url, ...options);
+
+  const unanswered = await ask("--answer", Level.name);
+  expect(unanswered.exitCode).toBe(1);
+  expect(unanswered.stderr).toContain(`nobody answers ${Stock.name}; call answer()`);
+  expect(unanswered.stderr).not.toContain("match");
+
+  office.answer(Count, () => ({ bottles: 1 }));
+  await expect
+    .poll(() => ask("--answer", "dev.brewery.Other.json"))
+    .toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining(
+        `is answered with ${Level.name}; omit --answer, or give that topic`,
+      ),
+    });
+});

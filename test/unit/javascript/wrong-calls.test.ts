@@ -1,6 +1,15 @@
 /** Wrong calls in JavaScript, which no compiler reports, throw an error at once. */
 import { type } from "arktype";
-import { Axon, InprocGanglion, Namespace, Neuron, openGanglion, Plexus, stringCodec } from "plexo";
+import {
+  Axon,
+  InprocGanglion,
+  Namespace,
+  Neuron,
+  openGanglion,
+  Plexus,
+  Question,
+  stringCodec,
+} from "plexo";
 import { jsonCodec } from "plexo/json";
 import { jsonSchemaCodec } from "plexo/json-schema";
 import { describe } from "vitest";
@@ -307,6 +316,45 @@ describe("a neuron with invalid arguments:", () => {
       "a namespace inside of another, of a number",
       () => namespace.extend(js(5)),
       "a namespace part is 5; give a string",
+    ],
+  ]);
+});
+
+describe("an error recommends what the guides teach:", () => {
+  const question = new Question(note, new Neuron("Reply", namespace, stringCodec));
+  const forQuestion = "is a Question; use ask to send a request, and answer to handle requests";
+  const keep = 'keep: "FIELD" with the name of the key field, or keep: true for a single value';
+  testWrongCalls([
+    ["new Plexus(url)", () => new Plexus(js("mesh://")), /; for a URL, use await Plexus\.open/],
+    [
+      "transmit(question, value)",
+      () => plexus.transmit(js(question), "a"),
+      `the neuron given to transmit ${forQuestion}`,
+    ],
+    [
+      "react(question)",
+      () => plexus.react(js(question), nothing),
+      `the neuron given to react ${forQuestion}`,
+    ],
+    [
+      "transmit(an instance of an anonymous class)",
+      () => plexus.transmit(new (class {})()),
+      /made from class without a name;/,
+    ],
+    [
+      "state(a neuron without keep)",
+      () => plexus.state(note),
+      `${note.name} is not kept; give its Neuron the option ${keep}`,
+    ],
+    [
+      "durable without keep",
+      () => new Neuron("Note", namespace, stringCodec, { durable: true }),
+      `the option durable of Neuron applies to kept values; add ${keep}`,
+    ],
+    [
+      "keep: a number",
+      () => new Neuron("Note", namespace, stringCodec, { keep: js(5) }),
+      "the option keep of Neuron is 5; give the name of the key field, a boolean or a function",
     ],
   ]);
 });

@@ -91,6 +91,10 @@ export async function ask(
       if (![topic, answerTopic].some((each) => payloadFormatOf(each).needsSchema)) network.close();
       isAnswered = await send(answerTopic);
     }
+  } catch (error) {
+    throw options.answerTopic !== undefined && isOtherReplyType(error)
+      ? wrongAnswerError(error)
+      : error;
   } finally {
     network?.close();
     await programFinder.finish();
@@ -112,10 +116,23 @@ async function sendBlindly(
   try {
     return await send(answerTopic);
   } catch (error) {
-    if (error instanceof UsageError && "answer" in error.details) return undefined;
+    if (isOtherReplyType(error)) return undefined;
     if (error instanceof NoAnswerError && error.details["cause"] === "never-seen") return undefined;
     throw error;
   }
+}
+
+function isOtherReplyType(error: unknown): error is UsageError {
+  return error instanceof UsageError && "answer" in error.details;
+}
+
+/** The library's message recommends a change of code, but here the cause is an option. */
+function wrongAnswerError({ details }: UsageError): UsageError {
+  const { topic, answer } = details;
+  return new UsageError(
+    `${String(topic)} is answered with ${String(answer)}; omit --answer, or give that topic`,
+    { details },
+  );
 }
 
 /** Whether a request is given as JSON, which the catalog encodes. Other requests are sent as they are typed. */
