@@ -206,6 +206,11 @@ test("the tutorial works on one machine", { timeout: 600_000 }, async () => {
   const reader = new Reader(project);
   await reader.follow(stepsOf(oneMachine.replaceAll("mesh://?interface=127.0.0.1", url)));
   expect(reader.checkedOutputs).toBeGreaterThanOrEqual(13);
+
+  // The page has stopped the cooler.
+  const unanswered = new Program(["set.js", "A", "9"], project.folder, undefined);
+  expect(await unanswered.exitCode).toBe(1);
+  expect(unanswered.output).toContain("NoAnswerError");
 });
 
 test("the tutorial's new URL reaches a second machine", async (context) => {
