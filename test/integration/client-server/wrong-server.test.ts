@@ -18,7 +18,8 @@ async function listen(server: Server): Promise<string> {
 
 test("a command that dials a ClientServer learns that it accepts only clients", async () => {
   const server = createServer();
-  await using _pages = new ClientServer(openPlexus(), { server });
+  const pages = new ClientServer(openPlexus(), { server });
+  onTestFinished(() => pages.close());
   const shell = new TestShell();
   let said = "";
   shell.stderr.on("data", (text) => {
@@ -33,7 +34,8 @@ test("a command that dials a ClientServer learns that it accepts only clients", 
 
 test("a client that dials a WebSocketServerGanglion learns that it needs a ClientServer", async () => {
   const server = createServer();
-  await using _ganglion = new WebSocketServerGanglion({ server });
+  const ganglion = new WebSocketServerGanglion({ server });
+  onTestFinished(() => ganglion.close());
   const client = connect(await listen(server));
   onTestFinished(() => client.close());
   const { message } = await new Promise<Incident>((resolve) => client.on("incident", resolve));

@@ -37,7 +37,8 @@ test("callers get a generic error or an intended one, and the log gets the cause
   });
   await using gateway = new HttpGateway(plexus, { types: [Deposit] });
   const server = createServer(gateway.handle);
-  await using _pages = new ClientServer(plexus, { server, types: [Deposit] });
+  const pages = new ClientServer(plexus, { server, types: [Deposit] });
+  onTestFinished(() => pages.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close());
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;

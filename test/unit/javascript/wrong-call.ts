@@ -18,7 +18,7 @@ export function testWrongCalls(calls: readonly WrongCall[]): void {
     expect(await failureOf(call)).toMatchObject({
       name: "UsageError",
       code: "PLEXO_USAGE",
-      message: typeof message === "string" ? message : expect.stringMatching(message),
+      message: typeof message === "string" ? message : (expect.stringMatching(message) as unknown),
     });
   });
 }
