@@ -59,6 +59,15 @@ async def test_an_overdue_change_makes_its_key_stale_outside_handlers(
     assert tanks._source._waiting == {}
 
 
+async def test_an_overdue_repeat_leaves_its_key_fresh(client, types, tanks, wait_ms):
+    receive(tanks)
+    client.react(types.count, lambda _: None)._receive({"op": "message"}, b"1")
+    receive(tanks)
+    assert client._channel.scheduler.has_backlog
+    wait_ms(4_000)
+    assert tanks.fresh("A") == WARM
+
+
 async def test_the_handlers_of_a_full_backlog_see_no_delay(client, types, tanks, wait_ms):
     seen = []
     subscription = client.react(types.count, lambda _: seen.append(tanks.fresh("A")))
@@ -115,6 +124,15 @@ async def test_a_new_state_has_the_values_that_its_client_holds(client, types, t
     with client.state(types.heat, keys=["B", "C"]) as some:
         assert (some.fresh("A"), some.fresh("B"), list(some.entries())) == (None, B, ["B"])
     assert some.entry("B").stale == "connection-lost"
+
+
+async def test_a_new_state_does_not_list_a_part_of_its_keys(client, types, tanks):
+    one = client.state(types.heat, keys=["A"])
+    await one.ready()
+    tanks.close()
+    every = client.state(types.heat)
+    assert (every.entries(), every.fresh("A")) == ({}, A)
+    assert list(client.state(types.heat, keys=["A"]).entries()) == ["A"]
 
 
 async def test_a_state_with_another_limit_or_schema_waits_for_its_snapshot(client, types, tanks):

@@ -35,6 +35,16 @@ export function namesOf({ clients }: FollowerVersion, key: string | undefined): 
   return names.length === 0 ? undefined : listed([...new Set(names)]);
 }
 
+/**
+ * Whether a follower with this schema refuses a stored value. Otherwise it may be a display with lax
+ * checks, which must not admit a value that an absent controller would refuse.
+ */
+export function needsRepair(schema: SchemaText, versions: readonly FollowerVersion[]): boolean {
+  return versions
+    .filter((each) => each.schema && idOfSchema(each.schema) === idOfSchema(schema))
+    .some(({ clients }) => clients.some(({ refusals = [] }) => refusals.length > 0));
+}
+
 function continues(schema: SchemaText, old: SchemaText): boolean {
   try {
     const [own, wanted] = [fieldNamesOf(schema), fieldNamesOf(old)];

@@ -8,8 +8,10 @@ import {
   follow,
   startSite,
   topic,
+  WithAnyTarget,
   WithBatch,
   WithFallback,
+  WithProfile,
 } from "../../support/console/setting-site.ts";
 
 test("a client with a new required field is named, and its field repairs the value", async () => {
@@ -46,4 +48,18 @@ test("a field with a fallback is no refusal, and only a setting's followed keys 
   expect(state.get("A")).toMatchObject({ mode: "auto" });
   expect(await post({ tank: "A", target: 7 })).toMatchObject({ warnings: [] });
   expect(await warnings()).toEqual([]);
+});
+
+test("a follower admits a value that the store's schema refuses only while it needs a repair", async () => {
+  const { served, warnings, post, why } = await startSite();
+  const display = await follow(served, "display", WithAnyTarget);
+  await expect.poll(why).toEqual([expect.stringContaining("display")]);
+  expect(await post({ tank: "A", target: [12, 4] })).toMatchObject({ status: 422 });
+  expect(display.state.get("A")).toMatchObject({ target: 12 });
+  await display.client.close();
+
+  const { state } = await follow(served, "thermostat", WithProfile);
+  await expect.poll(warnings).toHaveLength(1);
+  expect(await post({ tank: "A", target: [12, 4] })).toMatchObject({ kept: true });
+  await expect.poll(() => state.get("A")).toMatchObject({ target: [12, 4] });
 });

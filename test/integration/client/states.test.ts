@@ -119,6 +119,20 @@ test.each<[string, Line, number | undefined]>([
   expect([tanks.fresh("A")?.celsius, tanks.fresh("C")?.celsius]).toEqual([celsius, 5]);
 });
 
+test("an overdue repeat of a value leaves its key fresh", async () => {
+  const { client, tanks, send } = await start();
+  const block = stopClock();
+  let tickCount = 0;
+  client.react(Tick, () => {
+    tickCount += 1;
+    block(20);
+  });
+  await send(...ticks(4), entry("A", 10), entry("B", 11), entry("B", 11));
+  await until(() => tickCount > 0);
+  block(3_500);
+  expect([tanks.fresh("A")?.celsius, tanks.entry("B")?.stale?.reason]).toEqual([10, "delayed"]);
+});
+
 test("a reader that has blocked sees the delay, in each new backlog", async () => {
   const { client, tanks, send } = await start();
   const block = stopClock();
@@ -154,6 +168,29 @@ test("a new state has the values that its client holds, until its own snapshot",
   await all.ready;
   expect([...all.entries()].map(({ value }) => value)).toEqual([{ tank: "A", celsius: 13 }]);
   expect(some.get("B")?.celsius).toBe(11);
+});
+
+test("a new state does not list the part of its keys that another state follows", async () => {
+  const { client, tanks, send } = await start();
+  const one = client.state(Temperature, { keys: ["A"] });
+  await send(entry("A", 10, 1), ready(1));
+  await one.ready;
+  tanks.close();
+  const [all, same] = [undefined, ["A"]].map((keys) => client.state(Temperature, { keys }));
+  expect([all?.size, all?.fresh("A")?.celsius, same?.size]).toEqual([0, 10, 1]);
+});
+
+test("a loop over a new state that was read gets each value once", async () => {
+  const { client, send } = await start();
+  const state = client.state(Temperature);
+  const keys: string[] = [];
+  expect(state.size).toBe(2);
+  void (async () => {
+    for await (const { key } of state) keys.push(key);
+  })();
+  await send(entry("A", 10, 1), entry("B", 10, 1), ready(1), entry("C", 10, 1));
+  await until(() => keys.includes("C"));
+  expect(keys).toEqual(["A", "B", "C"]);
 });
 
 test("a new state has no value that was judged otherwise, or is no longer updated", async () => {

@@ -17,6 +17,8 @@ const degrees = (unit: string) => z.number().meta({ unit });
 export const Original = setPointWith({ target: degrees("°C") });
 export const WithBatch = setPointWith({ target: degrees("°C"), batch: z.string() });
 export const WithFallback = setPointWith({ target: degrees("°C"), mode: z.string().catch("auto") });
+export const WithAnyTarget = setPointWith({ target: z.unknown().meta({ unit: "°C" }) });
+export const WithProfile = setPointWith({ target: z.array(z.number()).meta({ unit: "°C" }) });
 export const InFahrenheit = setPointWith({ target: degrees("°F") });
 export const topic = Original.name;
 

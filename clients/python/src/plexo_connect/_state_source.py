@@ -18,6 +18,8 @@ from .types import Neuron, T
 _DELAY_MS_MAX = 3_500
 # How often `changes` can yield for such values. More would slow down a program that is behind.
 _DELAY_CHECK_SECONDS = 0.25
+# A longer value always counts as a change, so that a state holds no second copy of it.
+_COMPARED_BYTES_MAX = 256
 
 
 @dataclass(frozen=True)
@@ -71,11 +73,14 @@ class StateSource(Command, Generic[T]):
         self._others: list[tuple[Header, bytes]] = []
         self._unconfirmed: set[str] = set()
         self._has_unreadable = False
+        self._has_snapshot = False
         self._version = 0
         self._disconnect_count = 0
         # By key, the arrival times of the lines that wait for earlier handlers.
         self._waiting: dict[str, deque[int]] = {}
         self._overdue_keys: set[str] = set()
+        # By key, the sender, the stale reason and the payload of its last line.
+        self._last_lines: dict[str, tuple[str | None, str | None, bytes]] = {}
         self._delay_check: asyncio.TimerHandle | None = None
         # Older states whose values this one shows until its snapshot has arrived.
         self._lenders: list[StateSource[T]] = [
@@ -109,10 +114,15 @@ class StateSource(Command, Generic[T]):
         self._channel.check_process()
         borrowed: dict[str, Entry[T]] = {}
         for lender in reversed(self._lenders):
-            if not lender._is_closed:
+            # A part of the keys would look like all of them.
+            if not lender._is_closed and lender._has_all(self._keys):
                 lent = lender._own_entries().items()
                 borrowed.update((key, entry) for key, entry in lent if self._wants(key))
         return borrowed | self._own_entries() if borrowed else self._own_entries()
+
+    def _has_all(self, keys: frozenset[str] | None) -> bool:
+        is_covered = self._keys is None or (keys is not None and keys <= self._keys)
+        return is_covered and self._has_snapshot
 
     def _wants(self, key: str) -> bool:
         return self._keys is None or key in self._keys
@@ -164,11 +174,24 @@ class StateSource(Command, Generic[T]):
         if "ageMs" in header:
             header["publishedMs"] = now_ms() - header["ageMs"]
         apply: Callable[[], None] = partial(self._apply, header, payload, self._disconnect_count)
-        if self._channel.scheduler.has_backlog and "key" in header:
+        is_change = "key" in header and self._is_change(header, payload)
+        if is_change and self._channel.scheduler.has_backlog:
             self._waiting.setdefault(header["key"], deque()).append(now_ms())
             self._schedule_delay_check()
             apply = partial(self._end_wait, header["key"], apply)
         self._channel.scheduler.run_in_order(apply, len(payload))
+
+    def _is_change(self, header: Header, payload: bytes) -> bool:
+        """False if a line repeats its key's previous one, so that its wait makes no value wrong."""
+        last = self._last_lines.pop(header["key"], None)
+        if header["op"] != "entry" or len(payload) > _COMPARED_BYTES_MAX:
+            return True
+        line = self._last_lines[header["key"]] = (
+            header.get("sender"),
+            header.get("stale"),
+            payload,
+        )
+        return line != last
 
     def _end_wait(self, key: str, apply: Callable[[], None]) -> None:
         # In this order, another thread never finds the old value fresh again.
@@ -257,6 +280,7 @@ class StateSource(Command, Generic[T]):
 
     def _end_snapshot(self, is_complete: bool, unknown_keys: list[str] | None) -> None:
         self._lenders = []
+        self._has_snapshot = True
         self.is_complete = is_complete and not self._has_unreadable
         if is_complete or unknown_keys is not None:
             for key in self._unconfirmed.difference(unknown_keys or ()):
@@ -270,6 +294,7 @@ class StateSource(Command, Generic[T]):
     def _disconnected(self) -> None:
         super()._disconnected()
         self._disconnect_count += 1
+        self._last_lines.clear()
         self._mark_lost()
         # Lines of this connection may still be waiting.
         self._channel.scheduler.run_in_order(self._expect_snapshot)
