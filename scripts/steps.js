@@ -218,6 +218,7 @@ const releaseStages = [
     interfaces:
       "a multicast node returns to its peers after an outage, and awaits a named interface",
     mesh: "`mesh://` works behind firewalls and NAT, across VLANs and VPNs, and on Wi-Fi",
+    windows: "transports, a store, the log and Python's private server work under Wine",
   }).map(([name, proves]) => ({
     name,
     proves,

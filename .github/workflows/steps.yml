@@ -69,6 +69,11 @@ jobs:
           cache: false
       - if: matrix.step == 'home-assistant' || matrix.step == 'pythons'
         uses: astral-sh/setup-uv@v7
+      - if: matrix.step == 'windows'
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       # The step `cit` proves the installation itself.
       - if: matrix.step != 'cit'
         run: npm ci
