@@ -93,6 +93,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       peerHosts: () => this.#controlPlane.peerHosts.take(),
       awaitsInterface: (name, family) => this.#reporter.awaitsInterface(name, family),
       loopbackOnly: (others) => this.#reporter.loopbackOnly(others),
+      virtualOnly: (via, lan) => this.#reporter.virtualOnly(via, lan),
       failed: (cause) => this.#reporter.failed(cause),
     });
     this.#dataPlane = new MulticastDataPlane(options, {

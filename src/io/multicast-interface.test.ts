@@ -2,7 +2,7 @@ import dgram from "node:dgram";
 import { syncBuiltinESMExports } from "node:module";
 import os, { type NetworkInterfaceInfo } from "node:os";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { findMulticastInterface } from "./multicast-interface.ts";
+import { findMulticastInterface, lanBesideVirtual } from "./multicast-interface.ts";
 
 const group = "239.255.0.1";
 
@@ -21,8 +21,8 @@ const macAddresses: Readonly<Record<string, string>> = {
   WireGuard: "00:00:00:00:00:00",
 };
 
-/** The name of the interface that a host chooses, given the interfaces of its two routes. */
-async function choose(platform: string, groupRoute: string, defaultRoute: string): Promise<string> {
+/** The interface that a host chooses and the one that it recommends, given those of its two routes. */
+async function choose(platform: string, groupRoute: string, defaultRoute: string) {
   const all: Record<string, NetworkInterfaceInfo[]> = {};
   for (const [index, [name, mac]] of Object.entries(macAddresses).entries()) {
     const address = `10.0.${index}.1`;
@@ -50,7 +50,8 @@ async function choose(platform: string, groupRoute: string, defaultRoute: string
     for (const spy of spies) spy.mockRestore();
     syncBuiltinESMExports();
   });
-  return (await findMulticastInterface(undefined, group)).name;
+  const chosen = await findMulticastInterface(undefined, group);
+  return [chosen.name, (await lanBesideVirtual(chosen))?.name];
 }
 
 test.each([
@@ -58,19 +59,20 @@ test.each([
   "vEthernet (Default Switch)",
   "Ethernet 3",
   "VMware Network Adapter VMnet8",
-])("Windows prefers the default route to the virtual adapter %s", async (adapter) => {
-  expect(await choose("win32", adapter, "Wi-Fi")).toBe("Wi-Fi");
+])("Windows keeps the virtual adapter %s, and recommends the default route", async (adapter) => {
+  expect(await choose("win32", adapter, "Wi-Fi")).toEqual([adapter, "Wi-Fi"]);
 });
 
 test.each([
   ["linux", "vEthernet (WSL)", "Wi-Fi"],
   ["darwin", "vEthernet (WSL)", "Wi-Fi"],
   ["win32", "vEthernet (WSL)", "none"],
+  ["win32", "vEthernet (WSL)", "vEthernet (WSL)"],
   ["win32", "vEthernet (WSL)", "WireGuard"],
   ["win32", "Wi-Fi", "WireGuard"],
   ["win32", "Ethernet", "Wi-Fi"],
   ["win32", "Ethernet 2", "Wi-Fi"],
   ["win32", "vEthernet (LAN)", "Wi-Fi"],
-])("%s keeps the group's route on %s if the default route is %s", async (platform, used, other) => {
-  expect(await choose(platform, used, other)).toBe(used);
+])("%s recommends nothing beside %s if the default route is %s", async (platform, used, other) => {
+  expect(await choose(platform, used, other)).toEqual([used, undefined]);
 });

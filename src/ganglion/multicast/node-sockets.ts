@@ -10,6 +10,7 @@ import {
   interfacesOf,
   isPresent,
   isSameInterface,
+  lanBesideVirtual,
   type MulticastInterface,
   namedInterface,
   routedInterface,
@@ -38,6 +39,8 @@ export interface NodeSocketsOwner {
   awaitsInterface(name: string, family: string): void;
   /** The node uses loopback for lack of a route, although there are `others`. Called at most once. */
   loopbackOnly(others: readonly MulticastInterface[]): void;
+  /** The node has started on a virtual adapter, which does not reach the machines behind `lan`. */
+  virtualOnly(via: MulticastInterface, lan: MulticastInterface): void;
 }
 
 export class NodeSockets {
@@ -158,13 +161,24 @@ export class NodeSockets {
    */
   checkReach(): void {
     const via = this.#node?.interface;
-    if (!via?.internal) return;
+    if (via === undefined) return;
     const warn = (): void => {
       const given = this.#options.interface;
       if (given && this.#isStandby(via)) this.#owner.awaitsInterface(given, via.family);
+      else if (!given && !via.internal) void this.#warnOfVirtual(via);
       else this.#warnOfLoopback(via);
     };
     systemClock.startTimer(0, warn).unref();
+  }
+
+  /** The node must not leave the adapter: local programs of earlier releases and virtual machines are there. */
+  async #warnOfVirtual(via: MulticastInterface): Promise<void> {
+    try {
+      const lan = await lanBesideVirtual(via);
+      if (lan !== undefined && !this.#isClosed) this.#owner.virtualOnly(via, lan);
+    } catch (error) {
+      if (!(error instanceof TransportError)) throw error;
+    }
   }
 
   #warnOfLoopback({ internal, family }: MulticastInterface): void {
