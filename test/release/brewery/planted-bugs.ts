@@ -57,8 +57,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: "released-schema-ignored",
     check: "a recording has the schema of each sender",
-    code: "#schemaIn(value) {",
-    broken: "#schemaIn(value) { if (value.id === undefined) return undefined;",
+    code: "? this.#schemas.share(value)",
+    broken: "&& value.id !== undefined ? this.#schemas.share(value)",
   },
   {
     name: "recorder-skips-client-messages",

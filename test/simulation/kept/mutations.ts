@@ -67,8 +67,8 @@ export const keptMutations: readonly Mutation[] = [
     broken: "!isOpening",
   }),
   mutation("no-renewal", "a follower renews its lease", "topic-protocol.js", {
-    code: "#scheduleRenewal(nowMs);\n            this.#sendFollow(undefined, true);",
-    broken: "#scheduleRenewal(nowMs);",
+    code: "this.#sendFollow(isNew, isNew ? {} : { isRoutine: true });",
+    broken: "",
   }),
   mutation("no-bridge", "who is on several networks passes messages on", "topic-protocol.js", {
     code: "this.#senderChannels.filter((to) => to.carries(topic) && relays(from.channel, to))",
