@@ -82,7 +82,10 @@ test("a starting worker reports that retention has passed its service", async ()
   expect(incidents).toEqual([loss]);
 });
 
-test("clean restarts after a rare job report nothing, but a later loss is reported", async () => {
+test("clean restarts after a rare job report nothing, but a later loss is reported", async ({
+  skip,
+}) => {
+  skip(process.env["TEST_NATS"] === "system", "a consumer of nats-server 2.9 has no metadata");
   const { incidents, work, store, info, untilPolled, untilPulling } = await openShop();
   let worker = await work();
   await store(Order.name, 1);
