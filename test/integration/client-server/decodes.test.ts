@@ -24,7 +24,7 @@ const counterOf = (port: number) => `
   createServer(async ({ url }, response) => {
     const { result } = await session.post("Profiler.takePreciseCoverage");
     const all = result.flatMap(({ functions }) => functions);
-    const named = all.filter(({ functionName }) => functionName === url.slice(1));
+    const named = all.filter(({ functionName }) => functionName === decodeURIComponent(url.slice(1)));
     response.end(String(named.reduce((sum, { ranges }) => sum + ranges[0].count, 0)));
   }).listen(${port}, "127.0.0.1").unref();`;
 
@@ -46,7 +46,7 @@ async function startSite() {
     stream: await clientOf(origin).events("dev.brewery.%3E", { headers }),
     read: async (path: string) => (await fetch(origin + path, { headers })).text(),
     takeCount: async (name: string) =>
-      (await fetch(`http://127.0.0.1:${counterPort}/${name}`)).json(),
+      (await fetch(`http://127.0.0.1:${counterPort}/${encodeURIComponent(name)}`)).json(),
     join: () => {
       const client = connect(socketUrl, { token });
       onTestFinished(() => client.close());
@@ -124,13 +124,16 @@ test("/state and /metrics decode only the kept values that no reader has read", 
 test("a changed description is compared once for the log, the console and HTTP", async () => {
   const { program, read, takeCount } = await startSite();
   let index = 0;
+  const changeCount = 5;
+  // With one change, a call that is counted late could make a wrong count look right.
   const describeAndCount = async () => {
-    const type = new Neuron(`Type${index++}`, brewery, msgpackCodec());
-    program.react(type, () => {});
-    await expect.poll(() => read("/topics")).toContain(type.name);
-    // `Types.compare` gets its argument from it, and has no unique name.
-    return await takeCount("descriptionsOf");
+    for (let change = 0; change < changeCount; change++) {
+      const type = new Neuron(`Type${index++}`, brewery, msgpackCodec());
+      program.react(type, () => {});
+      await expect.poll(() => read("/topics")).toContain(type.name);
+    }
+    // The monitor's method that calls `Types.compare`, which has no unique name.
+    return await takeCount("#described");
   };
-  await describeAndCount();
-  await expect.poll(describeAndCount).toBe(1);
+  await expect.poll(describeAndCount).toBe(changeCount);
 });
