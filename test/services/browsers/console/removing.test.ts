@@ -15,6 +15,12 @@ const [probeTopic, setPointTopic] = ["dev.cellar.Probe.json", "dev.cellar.SetPoi
 const tank = "<b>B</b>";
 const removeButton = ".tile-title button";
 
+/** A notice above the cards goes when the log has loaded. They move then, so a click could miss. */
+async function openLoaded(server: Awaited<ReturnType<typeof startServe>>) {
+  await expect.poll(() => server.call("status", {})).not.toHaveProperty("loadedShare");
+  return browser.open(server.url);
+}
+
 /** Tank A is in use. The other tank has a stale reading, and a set point that the thermostat owns. */
 async function openCellar() {
   const path = makeFolder();
@@ -28,7 +34,7 @@ async function openCellar() {
   await thermostat.transmit(SetPoint, { tank, celsius: 12 });
   await thermostat.transmit(Probe, { tank: "A", celsius: 9 });
   await thermostat.transmit(Probe, { tank, celsius: 11 });
-  const tab = await browser.open(server.url);
+  const tab = await openLoaded(server);
   await expectText(tab, ".tiles", /11 °C.*12 °C/);
   thermostat.markStale(Probe, tank);
   await expectTexts(tab, removeButton, ["Remove"]);
@@ -118,7 +124,7 @@ test("restored values have the time of the restart, and a setting goes only if i
   await server.stop();
   const stoppedMs = Date.now();
   const restarted = await startServe(flags);
-  const tab = await browser.open(restarted.url);
+  const tab = await openLoaded(restarted);
   await expectText(tab, ".tiles", /Set point.*restored at .*12 °C/);
   const { cards } = await restarted.call("overview", { search: "", limit: 1, selected: [] });
   expect(cards[0].rows[0].restoredMs).toBeGreaterThanOrEqual(stoppedMs);
