@@ -34,6 +34,8 @@ setInterval(() => {
 
 const trueNow = Date.now;
 Date.now = () => trueNow() + host.clockErrorMs;
+// A log corrects its earlier times only within an hour of the boot, which must not depend on the real machine.
+os.uptime = () => process.uptime();
 
 // plexo may rely on the speed of loopback, so loopback poses as the interface of a LAN.
 const interfaces = os.networkInterfaces();
