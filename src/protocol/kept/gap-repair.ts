@@ -105,7 +105,7 @@ export class GapRepair {
   snapshotApplied(part: Snapshot, knownUpTo: number, nowMs: number): void {
     this.#received.addRange(part.after, part.upTo);
     this.#snapshotFilter.reached(this.upTo);
-    this.#lateUpTo = Math.max(this.#lateUpTo, part.latest);
+    if (!onlyAddsValues(part, knownUpTo)) this.#lateUpTo = Math.max(this.#lateUpTo, part.latest);
     if (part.isLast) this.#snapshotUpTo = Math.min(this.#snapshotUpTo, part.upTo);
     // After progress, more parts may follow. Updates beyond a gap may never end, so they must not
     // delay the resync.
@@ -152,6 +152,14 @@ export class GapRepair {
     this.#snapshotFilter.refuse(this.#announcedUpTo);
     this.#received = new SequenceTracker();
   }
+}
+
+/**
+ * Whether a part only announces further values, as a message does. No snapshot follows for the messages
+ * that it has overtaken, and it withdraws or marks none of them, so they count when they arrive.
+ */
+function onlyAddsValues({ isPushed, after, alive, marks = [] }: Snapshot, upTo: number): boolean {
+  return isPushed === true && after > upTo && alive === undefined && marks.length === 0;
 }
 
 /**

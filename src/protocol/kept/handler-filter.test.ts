@@ -44,6 +44,24 @@ test("a handler gets a setting once, whichever copies and messages follow", () =
   expect(admits(valueOf("a", 6, 110))).toBe(true);
 });
 
+test("a copy of the previous setting does not return while the state lags behind the handler", () => {
+  const { admits, catchUp } = follow({ isDurable: true });
+  const [previous, next] = [valueOf("a", 5, 100), valueOf("a", 6, 110)];
+  const copy = copyOf(previous, "b", 7);
+  expect([previous, next].filter(admits)).toHaveLength(2);
+  expect(catchUp(previous, copy)).toEqual([]);
+  expect(catchUp(copy, next)).toEqual([]);
+});
+
+test("that copy returns if the sender is lost before the state has its next setting", () => {
+  const { admits, catchUp } = follow({ isDurable: true });
+  const previous = valueOf("a", 5, 100);
+  const copy = copyOf(previous, "b", 7);
+  admits(previous);
+  admits(valueOf("a", 6, 110));
+  expect(catchUp({ ...previous, isStale: true, doubts: { sender: {} } }, copy)).toEqual([copy]);
+});
+
 test.each([true, false])("the current value follows an older message; durable: %s", (isDurable) => {
   const { admits, catchUp } = follow({ isDurable });
   expect([second, first].filter(admits)).toHaveLength(2);

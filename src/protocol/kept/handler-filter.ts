@@ -131,7 +131,7 @@ export class HandlerFilter<V extends StateValue> {
     if ((last && isSame(last, current)) || !this.#mayGet(current, last)) return undefined;
     if (last === undefined || this.#isNew(key, current)) return current;
     // The handler has got this value before, or a later one that has gone.
-    if (this.#isOvertaken(key, current)) return undefined;
+    if (this.#isOvertaken(key, current) || lagsBehind(current, last, values)) return undefined;
     if (this.#awaitsAge(current) || this.#awaitsAge(values[rank])) return undefined;
     // A setting returns when a newer one goes. Any other value may be a command, which must not run again.
     if (this.#isDurable(current)) return current;
@@ -245,6 +245,18 @@ function originalOf({ sender, sequence, details }: KeptMessageId): Original {
 function isSame(last: Last, value: KeptMessageId): boolean {
   const { sender, sequence } = originalOf(value);
   return sender === last.sender && (sender === undefined || sequence === last.sequence);
+}
+
+/**
+ * Whether the current value is a copy of one that its running sender has replaced with the handler's last
+ * value. The state has yet to get that.
+ */
+function lagsBehind(current: StateValue, last: Last, values: readonly StateValue[]): boolean {
+  if (originalOf(current).sender !== last.sender) return false;
+  return values.some(
+    ({ sender, sequence, doubts }) =>
+      sender === last.sender && sequence < last.sequence && doubts.sender === undefined,
+  );
 }
 
 function highestVersionUpTo(rank: number, values: readonly KeptMessageId[]): number | undefined {

@@ -86,6 +86,18 @@ test("a message that comes after its sender has told what holds is no news", () 
   expect(following.handleMessage({ sender: "x", sequence: 3 }, 10)).toBe(true);
 });
 
+test.each([
+  ["is news", {}, true],
+  ["is no news if it may have been withdrawn", { alive: [1] }, false],
+  ["is no news if it may have been marked", { marks: [{ sequence: 0, agoMs: 0 }] }, false],
+])("a message that an announced value has overtaken %s", (_, members, isNew) => {
+  const following = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
+  const values = [{ sequence: 1, payload: new Uint8Array(), fields: new Uint8Array() }];
+  const told = { kind: "told", from: "x", to: ["me"], isPushed: true, isLast: true, marks: [] };
+  following.handleSnapshot({ ...told, values, after: 0, upTo: 2, latest: 2, ...members }, 0);
+  expect(following.handleMessage({ sender: "x", sequence: 0 }, 10)).toBe(isNew);
+});
+
 test("a message that was withdrawn before it came takes the value before it along", () => {
   const following = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
   const send = (sequence) => {
