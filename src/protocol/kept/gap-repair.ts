@@ -101,11 +101,19 @@ export class GapRepair {
     return { ...valid, values: valid.values.filter(({ sequence }) => sequence > upTo) };
   }
 
-  /** @param knownUpTo What `upTo` was before the values of the part were applied. */
-  snapshotApplied(part: Snapshot, knownUpTo: number, nowMs: number): void {
+  /** From now on, only a snapshot can deliver the values of these messages. */
+  ignoreUpTo(sequence: number): void {
+    this.#lateUpTo = Math.max(this.#lateUpTo, sequence);
+  }
+
+  /**
+   * @param knownUpTo What `upTo` was before the values of the part were applied.
+   * @param isInternal See `newsIn`.
+   */
+  snapshotApplied(part: Snapshot, knownUpTo: number, nowMs: number, isInternal: boolean): void {
     this.#received.addRange(part.after, part.upTo);
     this.#snapshotFilter.reached(this.upTo);
-    if (!onlyAddsValues(part, knownUpTo)) this.#lateUpTo = Math.max(this.#lateUpTo, part.latest);
+    if (isInternal || !onlyAddsValues(part, knownUpTo)) this.ignoreUpTo(part.latest);
     if (part.isLast) this.#snapshotUpTo = Math.min(this.#snapshotUpTo, part.upTo);
     // After progress, more parts may follow. Updates beyond a gap may never end, so they must not
     // delay the resync.
@@ -148,7 +156,7 @@ export class GapRepair {
   /** Values of the sender have been evicted here, so a full snapshot is needed. */
   restart(): void {
     this.#snapshotUpTo = Number.POSITIVE_INFINITY;
-    this.#lateUpTo = Math.max(this.#lateUpTo, this.upTo);
+    this.ignoreUpTo(this.upTo);
     this.#snapshotFilter.refuse(this.#announcedUpTo);
     this.#received = new SequenceTracker();
   }

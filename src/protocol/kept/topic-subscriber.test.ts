@@ -98,6 +98,21 @@ test.each([
   expect(following.handleMessage({ sender: "x", sequence: 0 }, 10)).toBe(isNew);
 });
 
+test("an old snapshot does not bring back a withdrawn offer after an announcement with a gap", () => {
+  const received = [];
+  const valueReceived = (_, { sequence }) => received.push(sequence);
+  const reader = { ...owner, isInternal: true, valueReceived };
+  const following = new TopicSubscriber(new SubscriberView(10, () => {}), reader, 0);
+  const value = (sequence) => ({ sequence, payload: new Uint8Array(), fields: new Uint8Array() });
+  const told = { kind: "told", from: "x", to: ["me"], isLast: true };
+  const first = { ...told, values: [value(0)], after: -1, upTo: 0, latest: 0 };
+  following.handleSnapshot(first, 0);
+  const announced = { ...told, isPushed: true, values: [value(3)], after: 2, upTo: 3, latest: 3 };
+  following.handleSnapshot(announced, 10);
+  following.handleSnapshot(first, 20);
+  expect(received).toEqual([0, 3]);
+});
+
 test("a message that was withdrawn before it came takes the value before it along", () => {
   const following = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
   const send = (sequence) => {

@@ -216,6 +216,11 @@ export class TopicSubscriber<T> {
     return result;
   }
 
+  /** A value whose key is unknown may have replaced any message that it has overtaken. */
+  handleUnknownKey({ sender, sequence }: MessageId): void {
+    this.#senders.get(sender)?.gaps.ignoreUpTo(sequence);
+  }
+
   handleHeartbeat(message: Heartbeat, nowMs: number): void {
     const { from, latest, withdrawn, marked } = message;
     const sender = this.#senderOf(from);
@@ -256,7 +261,8 @@ export class TopicSubscriber<T> {
 
   handleSnapshot(message: Snapshot, nowMs: number): void {
     const sender = this.#senderOf(message.from);
-    const part = sender?.gaps.newsIn(message, this.#owner.isInternal === true);
+    const { isInternal = false } = this.#owner;
+    const part = sender?.gaps.newsIn(message, isInternal);
     if (sender === undefined || part === undefined) return;
     const { id, liveness, gaps, ages } = sender;
     const { hasSnapshot: hadSnapshot, upTo: knownUpTo } = gaps;
@@ -266,7 +272,7 @@ export class TopicSubscriber<T> {
     this.#setUnheard(sender, false);
     this.#updateLiveness(sender, { kind: "sign" }, nowMs);
     this.#applyValues(part);
-    gaps.snapshotApplied(part, knownUpTo, nowMs);
+    gaps.snapshotApplied(part, knownUpTo, nowMs, isInternal);
     if (part.alive !== undefined) this.view.prune(id, part.alive, part.latest);
     if (gaps.hasLastingGap) this.#checkGap(sender, part.latest, nowMs);
     if (!liveness.isLate) ages.timelySnapshotArrived(part);

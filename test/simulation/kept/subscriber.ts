@@ -167,6 +167,8 @@ export class Subscriber {
       const knownKey = unreadable === "key" ? undefined : key;
       const before = this.#unreadableVersions.get(knownKey) ?? 0;
       this.#unreadableVersions.set(knownKey, Math.max(before, details.version ?? 0));
+      if (knownKey === undefined)
+        this.#protocol.subscriberOf(topic)?.handleUnknownKey({ sender, sequence });
       this.view.conflicts?.putUnusable(knownKey, { sender, sequence, isStale: false, details });
       return false;
     }

@@ -153,6 +153,27 @@ describe("an update that cannot be read", () => {
     expect(shown(state)).toEqual(["drain open fresh"]);
   });
 
+  test("does not leave a message fresh that it has overtaken, if its key is unknown", async () => {
+    const [cellar, office] = [quietPlexus(), quietPlexus()];
+    let held;
+    const near = new CustomGanglion({
+      send: (bytes) => {
+        if (held === undefined && Buffer.from(bytes).includes("closed")) held = bytes.slice();
+        else far.receive(bytes);
+      },
+    });
+    const far = new CustomGanglion({ send: (bytes) => near.receive(bytes) });
+    cellar.infuse(near);
+    office.infuse(far);
+    const state = office.state(valve({}, msgpackCodec(oldSchema)));
+    await sleep(5_000);
+    const Secret = valve({}, { ...msgpackCodec(), isSecret: true });
+    for (const each of ["open", "closed", "jammed"]) await send(cellar, Secret, "drain", each);
+    far.receive(held);
+    await sleep(10_000);
+    expect(shown(state)).toEqual(["drain open unreadable"]);
+  });
+
   test.each([
     ["JSON that shows it", jsonCodec, "fresh"],
     ["other bytes", msgpackCodec, "unreadable"],
