@@ -68,6 +68,12 @@ export class GapRepair {
     if (this.#earlyChanges.size < withdrawalsMax) this.#earlyChanges.set(sequence, change);
   }
 
+  /** A snapshot has marked a value that may still arrive in an earlier one. It covers that change itself. */
+  deferMark(sequence: number): void {
+    if (sequence > this.upTo && this.deferredChangeOf(sequence) === undefined)
+      this.deferChange(sequence, { number: -1, isMark: true });
+  }
+
   deferredChangeOf(sequence: number): Change | undefined {
     return this.#earlyChanges?.get(sequence);
   }

@@ -113,6 +113,18 @@ test("an old snapshot does not bring back a withdrawn offer after an announcemen
   expect(received).toEqual([0, 3]);
 });
 
+test("a mark counts for a value that arrives afterwards, in an earlier snapshot", () => {
+  const valueReceived = (sender, { sequence }) => following.put("a", 1, { sender, sequence });
+  const view = new SubscriberView(10, () => {});
+  const following = new TopicSubscriber(view, { ...owner, valueReceived }, 0);
+  const told = { kind: "told", from: "x", to: ["me"], isLast: true };
+  const marks = [{ sequence: 0, agoMs: 0 }];
+  following.handleSnapshot({ ...told, values: [], marks, after: 0, upTo: 1, latest: 1 }, 0);
+  const values = [{ sequence: 0, payload: new Uint8Array(), fields: new Uint8Array() }];
+  following.handleSnapshot({ ...told, values, after: -1, upTo: 0, latest: 0 }, 10);
+  expect(view.current("a").stale?.reason).toBe("marked");
+});
+
 test("a message that was withdrawn before it came takes the value before it along", () => {
   const following = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
   const send = (sequence) => {

@@ -271,7 +271,7 @@ export class TopicSubscriber<T> {
     sender.refusedKeys = part.refusedKeys;
     this.#setUnheard(sender, false);
     this.#updateLiveness(sender, { kind: "sign" }, nowMs);
-    this.#applyValues(part);
+    this.#applyValues(part, gaps);
     gaps.snapshotApplied(part, knownUpTo, nowMs, isInternal);
     if (part.alive !== undefined) this.view.prune(id, part.alive, part.latest);
     if (gaps.hasLastingGap) this.#checkGap(sender, part.latest, nowMs);
@@ -298,14 +298,16 @@ export class TopicSubscriber<T> {
     this.#checkInitialSync(nowMs);
   }
 
-  #applyValues({ from, values, marks = [] }: Snapshot): void {
+  #applyValues({ from, values, marks = [] }: Snapshot, gaps: GapRepair): void {
     const markedAgo = new Map(marks.map(({ sequence, agoMs }) => [sequence, agoMs]));
     for (const value of values) {
       const markedAgoMs = markedAgo.get(value.sequence);
       const marked = markedAgoMs === undefined ? value : { ...value, markedAgoMs };
       this.#owner.valueReceived(from, marked);
     }
-    for (const { sequence, agoMs } of marks) this.view.mark(from, sequence, agoMs);
+    for (const { sequence, agoMs } of marks) {
+      if (!this.view.mark(from, sequence, agoMs)) gaps.deferMark(sequence);
+    }
   }
 
   #applyChange({ id, gaps }: Sender, sequence: number, change: Change): void {

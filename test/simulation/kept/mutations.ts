@@ -46,8 +46,8 @@ export const keptMutations: readonly Mutation[] = [
     "a snapshot has the stale marks that a subscriber has missed",
     "topic-subscriber.js",
     {
-      code: "this.view.mark(from, sequence, agoMs);",
-      broken: "{ }",
+      code: "if (!this.view.mark(from, sequence, agoMs))",
+      broken: "if (false)",
     },
   ),
   mutation("first-way", "a shorter way replaces a longer one", "peer.js", {
