@@ -9,6 +9,8 @@ export type Shown = number | string;
 export class Device {
   readonly name: string;
   readonly ready: Promise<unknown>;
+  readonly #program: Pick<Client, "react">;
+  readonly #type: Type;
   readonly #state: State<Reading>;
   readonly #handled: Reading[] = [];
   readonly #handledKept: Reading[] = [];
@@ -16,6 +18,8 @@ export class Device {
 
   constructor(name: string, program: Pick<Client, "state" | "react">, type: Type) {
     this.name = name;
+    this.#program = program;
+    this.#type = type;
     this.#state = program.state(type);
     this.#state.on("change", ({ key }) => {
       const [changes, shown] = [this.changes(key), this.shown(key)];
@@ -26,6 +30,16 @@ export class Device {
       program.react(type, (reading) => void this.#handled.push(reading)).ready,
       program.react(type, (reading) => void this.#handledKept.push(reading), { kept: true }).ready,
     ]);
+  }
+
+  /**
+   * Resolves when its handlers get messages again after a reconnect. Its state can be fresh before that.
+   * A server confirms the subscriptions of a client in order.
+   */
+  async resubscribed(): Promise<void> {
+    const probe = this.#program.react(this.#type, () => {});
+    await probe.ready;
+    probe.unsubscribe();
   }
 
   shown(key: string): Shown {

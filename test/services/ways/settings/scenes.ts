@@ -111,6 +111,7 @@ export const scenes: readonly Scene[] = [
       const devices = [...(await site.follow(site.types.Setting)), ...site.devices];
       await kept.expect("shown", 20, devices);
       await site.learned(site.types.Setting);
+      await Promise.all(site.devices.map((device) => device.resubscribed()));
       await kept.set(21);
       await kept.expect("handled", [20, 21]);
       await kept.delete();
@@ -166,6 +167,7 @@ export const scenes: readonly Scene[] = [
         await replica.start(current);
         await kept.expect("shown", 20);
         await site.learned(site.types.Setting);
+        await Promise.all(site.devices.map((device) => device.resubscribed()));
         // In an upgrade, the replicas now have different versions.
         const meanwhile = newKeys();
         await meanwhile.set(4);
