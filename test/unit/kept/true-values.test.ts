@@ -159,7 +159,7 @@ describe("an update that cannot be read", () => {
     const near = new CustomGanglion({
       send: (bytes) => {
         if (held === undefined && Buffer.from(bytes).includes("closed")) held = bytes.slice();
-        else far.receive(bytes);
+        else void far.receive(bytes);
       },
     });
     const far = new CustomGanglion({ send: (bytes) => near.receive(bytes) });
@@ -169,7 +169,7 @@ describe("an update that cannot be read", () => {
     await sleep(5_000);
     const Secret = valve({}, { ...msgpackCodec(), isSecret: true });
     for (const each of ["open", "closed", "jammed"]) await send(cellar, Secret, "drain", each);
-    far.receive(held);
+    await far.receive(held);
     await sleep(10_000);
     expect(shown(state)).toEqual(["drain open unreadable"]);
   });
