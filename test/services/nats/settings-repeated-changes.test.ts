@@ -43,6 +43,8 @@ async function startSite({ store = "", client = { connect, type: Target } } = {}
   /** Kills the first replica when it has published the change, and the state shows `expected`. */
   async function killDuring(change: () => unknown, expected?: object) {
     const writing = natsLink.relay.holdFrom("HPUB $KV");
+    // A replica with a file confirms a change without the bucket, and the page would then not repeat it.
+    void pageLink.relay.holdFrom('"op":"ack"');
     // A change that is less than 100 ms old gets the version of its arrival.
     const release = pageLink.relay.hold();
     const result = Promise.resolve(change());
@@ -88,6 +90,8 @@ test.each(["without files", "with files", "from a 0.8 client"])(
     const { result } = await killDuring(() => save("A", 21), { A: 21 });
     // The first attempt is no longer the type's last message.
     await second.set("B", 22);
+    // The delay of a snapshot makes a value seem younger, so the two attempts must be further apart.
+    await sleep(1_000);
 
     const repeatedAtMs = Date.now();
     pageLink.leadTo(second.url);
