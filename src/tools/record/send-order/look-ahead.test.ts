@@ -6,7 +6,7 @@ import { SendOrder } from "./send-order.ts";
 function lateOf(sequence: number, byteCount: number) {
   const event = message(sequence, { payload: new Uint8Array(0) });
   const payload = new Uint8Array(byteCount - lateReader.bytesOf({ event }));
-  return { event: { ...event, payload }, sentMs: event.timeMs };
+  return { event: { ...event, payload }, sentMs: event.timeMs, pass: 0, recordedPass: 0 };
 }
 
 test("after each drain, send order reads exactly half a window ahead", async () => {

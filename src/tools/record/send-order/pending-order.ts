@@ -28,7 +28,7 @@ function sortRuns(pending: LateEvent[]): void {
     if (late.sentMs > orderMs || late.sentMs < orderMs - runsApartMsMin) orderMs = late.sentMs;
     return { late, orderMs };
   });
-  places.sort((one, other) => one.orderMs - other.orderMs);
+  places.sort((one, other) => one.late.pass - other.late.pass || one.orderMs - other.orderMs);
   for (const [index, { late }] of places.entries()) pending[index] = late;
 }
 
@@ -39,7 +39,7 @@ function sortRuns(pending: LateEvent[]): void {
  */
 export function moveDueToEnd(pending: LateEvent[], next: LateEvent): number {
   let index = pending.lastIndexOf(next);
-  if (!hasLaterFrom(pending, index, next.sentMs + errorMsMax)) return index;
+  if (!hasClearlyLater(pending, index, next)) return index;
   const due: LateEvent[] = [];
   while (index >= 0) {
     due.push(...pending.splice(index, 1));
@@ -50,8 +50,10 @@ export function moveDueToEnd(pending: LateEvent[], next: LateEvent): number {
   return pending.length - due.length;
 }
 
-function hasLaterFrom(pending: readonly LateEvent[], start: number, limitMs: number): boolean {
-  for (let index = start; index < pending.length; index++)
-    if ((pending[index]?.sentMs ?? 0) > limitMs) return true;
+function hasClearlyLater(pending: readonly LateEvent[], start: number, next: LateEvent): boolean {
+  for (let index = start; index < pending.length; index++) {
+    const { pass, sentMs } = pending[index] ?? next;
+    if (pass > next.pass || sentMs > next.sentMs + errorMsMax) return true;
+  }
   return false;
 }

@@ -1,6 +1,6 @@
 // @module-tag long
 import { readFile, stat, truncate } from "node:fs/promises";
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import {
   eventsOf,
   message,
@@ -320,4 +320,84 @@ test.each([
   const events = await eventsOf(path, { bySendTime: true });
   const times = events.flatMap(({ role, timeMs }) => (role === "snapshot" ? timeMs : []));
   expect(times).toEqual(seconds.map(at));
+});
+
+/** The recorder's clock is set back by a minute, so that reading 70 is the first to repeat a time. */
+const setBack = (events) =>
+  events.map((event) => {
+    if (event.timeMs < at(70)) return event;
+    const storedAtMs = event.storedAtMs && event.storedAtMs - 60_000;
+    return { ...event, timeMs: event.timeMs - 60_000, storedAtMs };
+  });
+const secondPass = (from, to) => range(from, to).map((n) => `${n} at ${n - 60}`);
+const readings = async (path, span = {}) =>
+  (await eventsOf(path, { ...span, bySendTime: true }))
+    .filter(({ role, sender }) => role === "message" && sender === "a")
+    .flatMap(briefOf);
+const oneOrTwoParts = [
+  ["within a part", (events) => logOf(events)],
+  [
+    "between two parts",
+    (events) => {
+      const index = events.findIndex(({ timeMs }, place) => timeMs < events[place - 1]?.timeMs);
+      return logOf(events.slice(0, index), events.slice(index));
+    },
+  ],
+];
+
+describe.each(oneOrTwoParts)("a clock that is set back %s", (_, write) => {
+  const twoBacklogs = setBack([
+    ...lives(0, 20),
+    ...range(20, 25).map((n) => queued(n, 25)),
+    ...lives(25, 81),
+    queued(81, 82),
+    { ...running(140), id: "b" },
+  ]);
+
+  test("leaves each late reading in its own pass", async () => {
+    const path = await write(twoBacklogs);
+    expect(await shown(path)).toEqual([...range(0, 70), ...secondPass(70, 82)]);
+    const steps = (await eventsOf(path, { bySendTime: true })).filter((each) => each.clockStepMs);
+    expect(steps).toMatchObject([{ sequence: 70, clockStepMs: -59_000 }]);
+  });
+
+  test("has both passes in a span, and ends with the last reading", async () => {
+    const path = await write(twoBacklogs);
+    expect(await readings(path, { fromMs: at(19.5), toMs: at(22) })).toEqual([
+      ...range(20, 23),
+      ...secondPass(80, 82),
+    ]);
+    expect(await shown(path, { fromMs: at(75) })).toEqual(["81 at 75"]);
+  });
+
+  test("keeps the times of a stream on the same machine", async () => {
+    const streamed = range(2, 90).map((n) => stored(n, n + 0.002));
+    const path = await write(setBack([live(0), stored(1, 2), ...streamed]));
+    expect(await readings(path)).toEqual([...range(0, 70), ...secondPass(70, 90)]);
+  });
+
+  test("does not misdate earlier readings for a backlog that began before the step", async () => {
+    const events = [
+      ...lives(0, 3),
+      ...range(3, 63).map((n) => queued(n, 63)),
+      live(69, { sender: "b" }),
+      live(70, { sender: "b" }),
+      ...range(63, 73).map((n) => queued(n, 73)),
+    ];
+    const path = await write(setBack(events));
+    expect(await readings(path)).toEqual([...range(0, 63), ...secondPass(63, 73)]);
+  });
+});
+
+test("a backlog fills an outage from before a clock was wrong for a while", async () => {
+  const wrong = (n) => live(n, { sender: "b", timeMs: at(n - 3_600) });
+  const path = await logOf([
+    live(0),
+    status(4, "silent"),
+    live(10, { sender: "b" }),
+    wrong(11),
+    live(12, { sender: "b", clockStepMs: 3_600_000 }),
+    ...range(1, 10).map((n) => queued(n, 13)),
+  ]);
+  expect(await shown(path)).toEqual([...range(0, 11), "11 at -3589", 12]);
 });

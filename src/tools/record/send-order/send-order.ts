@@ -16,6 +16,7 @@ import {
   windowBytes,
 } from "./late-reader.ts";
 import { OvertakenSnapshots } from "./overtaken-snapshots.ts";
+import { Passes } from "./passes.ts";
 import { errorMsMax, moveDueToEnd, sortPending } from "./pending-order.ts";
 import { Source, sequenceOf } from "./source.ts";
 
@@ -28,6 +29,7 @@ const sourcesMax = 100_000;
 export class SendOrder {
   readonly #parts: readonly Part[];
   readonly #stretches: readonly Stretch[];
+  readonly #passes: Passes;
   readonly #span: Span;
   readonly #isWanted: Wanted["isWanted"];
   readonly #rollups: RollupChoice | undefined;
@@ -49,7 +51,10 @@ export class SendOrder {
   /** Those of the queue that were shown before their turn. */
   readonly #shown = new Set<LateEvent>();
   readonly #output: MonitorEvent[] = [];
+  #pass = 0;
   #nowMs = -Infinity;
+  /** The time of the first event. The late events that were recorded before it stay in place. */
+  #startMs = -Infinity;
   /** For the next event, because the one that reported the step may have moved. */
   #clockStepMs: number | undefined;
 
@@ -62,6 +67,7 @@ export class SendOrder {
   ) {
     this.#parts = parts;
     this.#stretches = lateStretchesOf(parts);
+    this.#passes = new Passes(parts);
     this.#span = span;
     this.#isWanted = isWanted;
     this.#rollups = rollups && choiceWithin(rollups, span);
@@ -95,13 +101,21 @@ export class SendOrder {
   async *merge(batches: Batches, part?: Part): AsyncGenerator<Batch> {
     // An earlier release has listed no late events, so they stay in place.
     const isIndexed = part?.own.late.isEmpty === false;
+    const passAt = part && this.#passes.counterOf(part);
     for await (const events of batches) {
       for (const event of events) {
-        // A clock that was ahead must not collect the late events of all later times.
-        const timeMs = event.timeMs > this.#endMs ? -Infinity : event.timeMs;
-        const isMoved = isIndexed && earlierTimeOf(event) !== undefined;
-        while (!this.#advanceTo(timeMs, isMoved)) yield await this.#pause(event.timeMs);
-        this.#clockStepMs = event.clockStepMs ?? this.#clockStepMs;
+        const { timeMs, clockStepMs } = event;
+        const pass = passAt?.(timeMs) ?? this.#pass;
+        const isSetBack = pass > this.#pass;
+        if (isSetBack) {
+          this.#pass = pass;
+          // The step lies between the late events of the two passes.
+          while (!this.#advanceTo(-Infinity, false)) yield await this.#pause(timeMs);
+          this.#clockStepMs = clockStepMs ?? this.#clockStepMs;
+        }
+        const isMoved = isIndexed && timeMs >= this.#startMs && earlierTimeOf(event) !== undefined;
+        while (!this.#advanceTo(timeMs, isMoved)) yield await this.#pause(timeMs);
+        if (!isSetBack) this.#clockStepMs = clockStepMs ?? this.#clockStepMs;
         if (!isMoved) this.#add(withoutStep(event), part === undefined);
         else if (event.kind === "message") {
           this.#sourceOf(event).passLate(event);
@@ -115,6 +129,7 @@ export class SendOrder {
   /** The late events between the last recorded one and the end of the span. */
   async *finish(): AsyncGenerator<Batch> {
     const { fromMs, toMs } = this.#span;
+    this.#pass = this.#passes.last;
     while (!this.#advanceTo(toMs, true)) yield await this.#pause(fromMs);
     yield this.#output.splice(0);
   }
@@ -124,13 +139,14 @@ export class SendOrder {
     return this.#hasMore && this.#queuedBytes < windowBytes / 2;
   }
 
-  /** Shows what precedes a time. @returns False if it must be called again after `#pause`. */
+  /** Shows what precedes a time of the current pass. @returns False if it must be called again after `#pause`. */
   #advanceTo(timeMs: number, isInclusive: boolean): boolean {
     while (!this.#needsWindow && this.#output.length < batchCount) {
-      const next = this.#queue.at(-1);
+      const first = this.#queue.at(-1);
+      const next = first !== undefined && first.pass <= this.#pass ? first : undefined;
       const nextMs = Math.min(next?.sentMs ?? Infinity, this.#dueMs);
-      if (nextMs === Infinity || nextMs > timeMs || (nextMs === timeMs && !isInclusive))
-        return true;
+      const isLater = nextMs === Infinity || nextMs > timeMs || (nextMs === timeMs && !isInclusive);
+      if (isLater && (next?.pass ?? this.#pass) === this.#pass) return true;
       if (next?.sentMs !== nextMs) {
         this.#settle();
         continue;
@@ -139,7 +155,7 @@ export class SendOrder {
       this.#queuedBytes -= bytesOf(next);
       if (!this.#shown.has(next)) {
         const source = this.#sourceOf(next.event);
-        this.#showPending(source, moveDueToEnd(source.pending, next), nextMs);
+        this.#showPending(source, moveDueToEnd(source.pending, next), nextMs, next.recordedPass);
       }
       this.#shown.delete(next);
     }
@@ -150,12 +166,13 @@ export class SendOrder {
   async #pause(timeMs: number): Promise<Batch> {
     if (this.#needsWindow) {
       const { fromMs, toMs } = this.#span;
-      const startMs = Math.min(timeMs, fromMs);
+      if (this.#windows === undefined) this.#startMs = Math.min(timeMs, fromMs);
       this.#windows ??= lateWindowsOf(this.#parts, {
-        startMs,
+        startMs: this.#startMs,
         toMs,
         isWanted: this.#isWanted,
         rollups: this.#rollups,
+        passes: this.#passes,
       });
       const { value } = await this.#windows.next();
       if (value === undefined) this.#hasMore = false;
@@ -199,6 +216,7 @@ export class SendOrder {
         source,
         source.pending.findLastIndex((late) => !isEarlier(late)) + 1,
         event.timeMs,
+        this.#pass,
       );
       if (source.addMessage(event))
         this.#emit(source.isContinued ? { ...event, isContinued: true } : event);
@@ -209,15 +227,16 @@ export class SendOrder {
   /**
    * Shows a source's pending events until `leftCount` remain. An age is an estimate, so sequence numbers
    * decide the order: an old value must not follow a newer one.
+   * @param nowPass The pass whose clock has given `nowMs`. The times of an earlier one are not comparable.
    */
-  #showPending(source: Source, leftCount: number, nowMs: number): void {
+  #showPending(source: Source, leftCount: number, nowMs: number, nowPass: number): void {
     const { pending } = source;
     const isClockWrong = (pending[leftCount]?.sentMs ?? 0) > nowMs + errorMsMax;
     while (pending.length > leftCount) {
       const late = pending.pop();
       if (late === undefined) break;
       const { event, sentMs } = late;
-      const timeMs = isClockWrong ? sentMs : Math.min(sentMs, nowMs);
+      const timeMs = isClockWrong || late.recordedPass < nowPass ? sentMs : Math.min(sentMs, nowMs);
       this.#shown.add(late);
       source.showLate(late, timeMs);
       if (event.kind === "message") {
@@ -245,8 +264,12 @@ export class SendOrder {
   #watch(source: Source): void {
     if (source.dueMs === Infinity) return;
     this.#unsettled.add(source);
-    // The recording ends with the recorded state.
-    this.#dueMs = Math.min(this.#dueMs, source.dueMs, this.#endMs);
+    this.#dueMs = Math.min(this.#dueMs, this.#dueMsOf(source));
+  }
+
+  /** The recording ends with the recorded state. */
+  #dueMsOf({ dueMs }: Source): number {
+    return this.#pass < this.#passes.last ? dueMs : Math.min(dueMs, this.#endMs);
   }
 
   #settle(): void {
@@ -255,7 +278,7 @@ export class SendOrder {
     this.#unsettled.clear();
     this.#dueMs = Infinity;
     for (const source of sources) {
-      if (Math.min(source.dueMs, this.#endMs) > timeMs) this.#watch(source);
+      if (this.#dueMsOf(source) > timeMs) this.#watch(source);
       else for (const status of source.settle(timeMs)) this.#emit(status);
     }
   }
