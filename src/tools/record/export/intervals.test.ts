@@ -371,6 +371,24 @@ describe("snapshots", () => {
     ]);
   });
 
+  test.for([{}, { stats }, { by: ["tank"] }])(
+    "a message that it has overtaken counts in its own interval, with %j",
+    async (options) => {
+      const value = (celsius: number) => ({ celsius, tank: "A" });
+      const events = [
+        kept(0, value(10), { sequence: 0 }),
+        kept(hour - 1, value(40), { sequence: 1, role }),
+        kept(hour + 1, value(40), { sequence: 1 }),
+        kept(hour + 2, value(20), { sequence: 2 }),
+      ];
+      const rows = await rowsOf(events, options);
+      expect(rows.map((row) => row.split(",").slice(0, 6).join())).toEqual([
+        "12,K,s,2,,25",
+        "13,K,s,2,,30",
+      ]);
+    },
+  );
+
   test("first messages get their keys from it, and nothing is withdrawn", async () => {
     const events = [
       sent(0, 10, { key: undefined }),

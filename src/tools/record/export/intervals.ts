@@ -18,7 +18,7 @@ class Series {
   /** The program that sent the last value, and that value's group of rows. */
   id: string | undefined;
   group = "";
-  /** The sequence number of its snapshot that has counted as a message. */
+  /** The sequence number of its snapshot that has counted as a message of the current interval. */
   counted: number | undefined;
   /** That of its last message. */
   sequence = -1;
@@ -190,6 +190,7 @@ export class Intervals {
         table.add([this.#clockMs, this.#offsetMs, key ?? null, name, count, note, cells, more]);
       }
       series.rows.clear();
+      series.counted = undefined;
       // Senders that never return must not fill the memory.
       if (!series.isFresh && ++staleCount > rowsMax) series.kept = undefined;
       if (series.kept === undefined) this.#series.get(table)?.get(name)?.delete(key);
