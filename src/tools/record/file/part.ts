@@ -23,7 +23,7 @@ import { InferredOrder } from "./inferred-order.ts";
 import { LateIndex } from "./late-index.ts";
 import { names, opcodes, rollupWidthsMs } from "./layout.ts";
 import { parsePartPath, partPath } from "./part-names.ts";
-import { overlaps, pauseMsMax, rangeOf } from "./periods.ts";
+import { overlaps, pauseMsMax, rangeOf, setBackCountsOf } from "./periods.ts";
 import { parseAttachment, RecordReader, unlessDamaged } from "./record-reader.ts";
 import { Scan } from "./scan.ts";
 import type { OpenRecordingOptions, RecordedFile, RollupChoice } from "./types.ts";
@@ -34,6 +34,11 @@ const roundingMs = 0.001;
 const keptBytes = 8 * 1024 * 1024;
 
 type Opening = "outlined" | "outlined-cut" | "indexed" | "scanned" | "live";
+
+export interface PartChunk extends DecodedChunk {
+  /** How often the clock was set back within the part before it. */
+  readonly setBackCount: number;
+}
 
 export class Part {
   readonly file: RecordedFile;
@@ -158,17 +163,18 @@ export class Part {
     fromMs: number | undefined,
     toMs: number,
     toEnd = false,
-  ): AsyncGenerator<DecodedChunk> {
+  ): AsyncGenerator<PartChunk> {
     const file = await this.#openUnlessDeleted();
     if (file === undefined) {
       this.isDeleted = true;
-      yield { events: this.#deleted(fromMs ?? 0, toMs), repeated: new Set() };
+      yield { events: this.#deleted(fromMs ?? 0, toMs), repeated: new Set(), setBackCount: 0 };
       return;
     }
     try {
       const reader = new RecordReader(file);
       const index = await this.#indexOf(file, reader);
       const { chunks, checkpoints } = this.#corrected(index);
+      const setBackCounts = setBackCountsOf(chunks);
       const order = (await checkStart(reader)).hasOrder ? undefined : new InferredOrder();
       const span = { fromMs: (fromMs ?? 0) - roundingMs, toMs: toMs + roundingMs };
       const [first, last] = rangeOf(chunks, span);
@@ -180,14 +186,15 @@ export class Part {
         const events = await this.#readCheckpoint(reader, index, offset, timeMs);
         if (events === undefined) continue;
         if (order) for (const event of events) order.complete(event);
-        yield { events, repeated: new Set() };
+        yield { events, repeated: new Set(), setBackCount: setBackCounts[after - 1] ?? 0 };
         start = after;
         break;
       }
       // A part that has been completed since it was opened can have more events.
       const hasGrown = index !== this.#scanned && !this.file.isComplete;
-      for (const place of chunks.slice(start, toEnd ? undefined : last + 1)) {
-        const chunk = await this.#read(reader, index, place);
+      for (const [at, place] of chunks.slice(start, toEnd ? undefined : last + 1).entries()) {
+        const setBackCount = setBackCounts[start + at] ?? 0;
+        const chunk = { ...(await this.#read(reader, index, place)), setBackCount };
         if (order) for (const event of chunk.events) order.complete(event);
         const end = hasGrown ? this.#endIn(chunk.events) : -1;
         yield end < 0 ? chunk : { ...chunk, events: chunk.events.slice(0, end) };
@@ -222,15 +229,17 @@ export class Part {
   }
 
   /** Single chunks, without the state before them. A part that has been deleted gives none. */
-  async *chunksWhere(isWanted: (place: ChunkPlace) => boolean): AsyncGenerator<DecodedChunk> {
+  async *chunksWhere(isWanted: (place: ChunkPlace) => boolean): AsyncGenerator<PartChunk> {
     const file = await this.#openUnlessDeleted();
     if (file === undefined) return;
     try {
       const reader = new RecordReader(file);
       const index = await this.#indexOf(file, reader);
-      for (const place of this.#corrected(index).chunks) {
+      const { chunks } = this.#corrected(index);
+      const setBackCounts = setBackCountsOf(chunks);
+      for (const [at, place] of chunks.entries()) {
         if (!isWanted(place)) continue;
-        yield await this.#read(reader, index, place);
+        yield { ...(await this.#read(reader, index, place)), setBackCount: setBackCounts[at] ?? 0 };
       }
     } finally {
       await file.close();

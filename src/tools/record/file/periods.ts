@@ -22,7 +22,21 @@ export function stepOf(
   const pauseMs = timeMs - lastMs;
   // The state that begins a part precedes the event that reports the step.
   if (clockStepMs !== undefined && pauseMs !== 0) return clockStepMs;
-  return pauseMs < -stepMsMin || pauseMs > pauseMsMax ? pauseMs : undefined;
+  return isSetBack(lastMs, timeMs) || pauseMs > pauseMsMax ? pauseMs : undefined;
+}
+
+/** Whether the next time is so much earlier that the clock repeats a span. */
+export function isSetBack(lastMs: number, nextMs: number): boolean {
+  return nextMs - lastMs < -stepMsMin;
+}
+
+/** For each item, how often the clock was set back before it. */
+export function setBackCountsOf(items: readonly RecordedPeriod[]): number[] {
+  let count = 0;
+  return items.map(({ firstMs }, at) => {
+    if (isSetBack(items[at - 1]?.lastMs ?? firstMs, firstMs)) count += 1;
+    return count;
+  });
 }
 
 export function overlaps({ firstMs, lastMs }: RecordedPeriod, { fromMs, toMs }: Span): boolean {

@@ -9,14 +9,13 @@ import type { MonitorEvent } from "../../monitor/events.ts";
 import { isGone } from "../moment.ts";
 import { RecordedSchemas } from "../recorded-schemas.ts";
 import { lateStretchesOf } from "../send-order/late-reader.ts";
-import { type Batches, SendOrder } from "../send-order/send-order.ts";
+import { type Batches, type Chunks, SendOrder } from "../send-order/send-order.ts";
 import { type BootStep, unmarkedStepOf, warningOfGuesses, wasBehind } from "./boot-clock.ts";
 import { asClosed, breaksOf, eventsBetween, warningOfBreaks } from "./break.ts";
-import type { DecodedChunk } from "./chunk-decoder.ts";
 import { loadZstd } from "./compression.ts";
 import { Contents } from "./contents.ts";
 import type { Stretch } from "./late-index.ts";
-import { Part } from "./part.ts";
+import { Part, type PartChunk } from "./part.ts";
 import { parsePartPath, partPath } from "./part-names.ts";
 import { credibleSpanOf, overlaps, rangeOf, warningOfSteps } from "./periods.ts";
 import { flatten, Selection } from "./selection.ts";
@@ -200,15 +199,17 @@ function withBacklog(
   return [{ ...first, firstMs }, ...rest];
 }
 
-async function* eventsOf(
-  chunks: AsyncIterable<DecodedChunk>,
-  skipsRepeated: boolean,
-): AsyncGenerator<readonly MonitorEvent[]> {
-  for await (const { events, repeated } of chunks) {
-    yield skipsRepeated && repeated.size > 0
-      ? events.filter((each) => !repeated.has(each))
-      : events;
+async function* withoutRepeated(chunks: AsyncIterable<PartChunk>): AsyncGenerator<PartChunk> {
+  for await (const chunk of chunks) {
+    const { events, repeated } = chunk;
+    yield repeated.size > 0
+      ? { ...chunk, events: events.filter((each) => !repeated.has(each)) }
+      : chunk;
   }
+}
+
+async function* eventsOf(chunks: Chunks): AsyncGenerator<readonly MonitorEvent[]> {
+  for await (const { events } of chunks) yield events;
 }
 
 class PartsRecording implements Recording {
@@ -322,8 +323,8 @@ class PartsRecording implements Recording {
         const skipsRepeated = follows && before?.isDeleted === false;
         if (before !== undefined && !(skipsRepeated && part.repeatsState)) {
           options.onBreak?.(before.all.endMs);
-          const between = [await eventsBetween(before, part)];
-          yield* selected(order?.merge(between) ?? between);
+          const between = await eventsBetween(before, part);
+          yield* selected(order?.mergeBreak(between, before, part) ?? [between]);
         }
         const mayRollUp =
           (skipsRepeated || !part.repeatsState) &&
@@ -335,11 +336,10 @@ class PartsRecording implements Recording {
         // The selection needs the state at the end of a part that it leaves early.
         const chunks = part.chunks(index === 0 ? fromMs : undefined, toMs, !isLast);
         const rollup = mayRollUp && options.rollups && (await part.rollup(options.rollups));
-        const recorded =
-          rollup && order?.canMerge(rollup, part) !== false
-            ? [rollup]
-            : eventsOf(chunks, skipsRepeated);
-        yield* selected(order?.merge(recorded, part) ?? recorded);
+        const own = skipsRepeated ? withoutRepeated(chunks) : chunks;
+        const usesRollup = rollup && order?.canMerge(rollup, part) !== false;
+        const recorded = usesRollup ? [{ events: rollup, setBackCount: 0 }] : own;
+        yield* selected(order?.merge(recorded, part) ?? eventsOf(recorded));
       }
       if (order !== undefined) yield* selected(order.finish());
       const rest = selection.finish();

@@ -3,7 +3,7 @@
  * times, so send times order late events only within one pass.
  */
 import type { Part } from "../file/part.ts";
-import { overlaps, type Span, stepOf } from "../file/periods.ts";
+import { isSetBack, pauseMsMax, type Span } from "../file/periods.ts";
 import type { RecordedPeriod } from "../file/types.ts";
 import { errorMsMax } from "./pending-order.ts";
 
@@ -12,17 +12,17 @@ interface Period {
   lastMs: number;
 }
 
-/** Takes the times of a part's events or chunks, in their order, and returns their pass. */
-export type PassCounter = (firstMs: number, lastMs?: number) => number;
-
 export class Passes {
-  /** For each pass, the periods between its forward steps. */
+  /** For each pass, the periods between its other steps. */
   readonly #periods: Period[][] = [];
   readonly #passesByPart = new Map<Part, readonly [first: number, last: number]>();
 
-  constructor(parts: readonly Part[]) {
+  /** @param endMs The time of the last event. */
+  constructor(parts: readonly Part[], endMs: number) {
     for (const part of parts) {
-      const passes = part.all.periods.map((period, index) => this.#add(period, index > 0));
+      // No step is reported if a recorder starts with a clock that is ahead.
+      const isAhead = !part.repeatsState && part.all.startMs > endMs;
+      const passes = part.all.periods.map((each, index) => this.#add(each, index > 0 || isAhead));
       this.#passesByPart.set(part, [passes[0] ?? this.last, this.last]);
     }
   }
@@ -31,60 +31,41 @@ export class Passes {
     return Math.max(0, this.#periods.length - 1);
   }
 
-  counterOf(part: Part): PassCounter {
+  /** @param setBackCount How often the clock was set back within the part before that point. */
+  of(part: Part, setBackCount: number): number {
     const [first, last] = this.#passesByPart.get(part) ?? [0, 0];
-    let pass = first;
-    let previousMs = -Infinity;
-    return (firstMs, lastMs = firstMs) => {
-      if (firstMs < previousMs && pass < last) pass += 1;
-      previousMs = lastMs;
-      return pass;
-    };
+    return Math.min(first + setBackCount, last);
   }
 
-  /** The pass in which a late event was sent: the latest that has its time, or else the first that skips it. */
+  /** The pass in which a late event was sent. */
   sentIn(sentMs: number, recordedPass: number): number {
-    let skipping = recordedPass;
-    for (let pass = recordedPass; pass >= 0; pass--) {
-      if (this.#has(pass, sentMs, sentMs)) return pass;
-      if (this.#reaches(pass, { fromMs: sentMs, toMs: sentMs })) skipping = pass;
-    }
-    return skipping;
+    if (recordedPass === 0) return 0;
+    const latest = this.latestWith({ fromMs: sentMs, toMs: sentMs }, recordedPass);
+    if (latest !== undefined) return latest;
+    // No clock has shown that time. A period that begins later than the recorded pass was ahead.
+    const startMs = this.#periods[recordedPass]?.[0]?.firstMs ?? 0;
+    const follows = ({ firstMs }: Period): boolean => sentMs < firstMs && firstMs <= startMs;
+    return this.#periods.findIndex((each, pass) => pass === recordedPass || each.some(follows));
   }
 
-  /** False if `sentIn` gives another pass for all events that a part has with these send times. */
-  mayHave(pass: number, part: Part, sent: Span): boolean {
-    const [first, last] = this.#passesByPart.get(part) ?? [0, 0];
-    if (pass > last || !this.#reaches(pass, sent)) return false;
-    for (let later = first; later > pass; later--)
-      if (this.#has(later, sent.fromMs, sent.toMs)) return false;
-    return true;
-  }
-
-  #has(pass: number, fromMs: number, toMs: number): boolean {
-    const periods = this.#periods[pass] ?? [];
-    return periods.some(({ firstMs, lastMs }) => firstMs <= fromMs && toMs <= lastMs);
-  }
-
-  /** The first pass also takes all that was sent before it. */
-  #reaches(pass: number, span: Span): boolean {
-    const periods = this.#periods[pass] ?? [];
-    const firstMs = pass === 0 ? -Infinity : (periods[0]?.firstMs ?? Infinity);
-    return overlaps({ firstMs, lastMs: periods.at(-1)?.lastMs ?? -Infinity }, span);
+  /** The latest pass up to `last` in which one period has a whole span. */
+  latestWith({ fromMs, toMs }: Span, last: number): number | undefined {
+    const hasSpan = ({ firstMs, lastMs }: Period): boolean => firstMs <= fromMs && toMs <= lastMs;
+    for (let pass = last; pass >= 0; pass--) if (this.#periods[pass]?.some(hasSpan)) return pass;
+    return undefined;
   }
 
   /** @returns The pass of the period. */
   #add({ firstMs, lastMs }: RecordedPeriod, isStep: boolean): number {
-    const periods = this.#periods.at(-1);
-    const previous = periods?.at(-1);
-    if (periods === undefined || previous === undefined) this.#periods.push([{ firstMs, lastMs }]);
-    else if (firstMs < previous.lastMs) {
+    const periods = this.#periods.at(-1) ?? [];
+    const previous = periods.at(-1);
+    if (previous === undefined) this.#periods.push([{ firstMs, lastMs }]);
+    else if (isSetBack(previous.lastMs, firstMs)) {
       // A message can be sent shortly before the first event of a pass, as that event itself is.
       const earlyMs = Math.min(previous.lastMs - firstMs, errorMsMax);
       this.#periods.push([{ firstMs: firstMs - earlyMs, lastMs }]);
-    } else if (isStep || stepOf(previous.lastMs, { timeMs: firstMs }) !== undefined) {
-      periods.push({ firstMs, lastMs });
-    } else previous.lastMs = lastMs;
+    } else if (isStep || firstMs - previous.lastMs > pauseMsMax) periods.push({ firstMs, lastMs });
+    else previous.lastMs = Math.max(previous.lastMs, lastMs);
     return this.last;
   }
 }

@@ -401,3 +401,46 @@ test("a backlog fills an outage from before a clock was wrong for a while", asyn
   ]);
   expect(await shown(path)).toEqual([...range(0, 11), "11 at -3589", 12]);
 });
+
+test("a span that begins at a checkpoint after a step has its late readings in place", async () => {
+  const other = (n) => live(n, { sender: "b" });
+  const path = await temporaryPath();
+  const chunks = range(0, 1_100).map((n) => [other(n)]);
+  await writeChunks(path, [other(10)], ...chunks, [queued(1_099, 1_100), other(1_101)]);
+  const events = await eventsOf(path, { fromMs: at(1_098.5), bySendTime: true });
+  const messages = events.filter(({ role }) => role === "message");
+  expect(messages.flatMap(briefOf)).toEqual([1_099, 1_099, 1_101]);
+});
+
+describe("a backlog follows the readings of a clock that was ahead", () => {
+  const ahead = (n, more) => live(n, { timeMs: at(3_600 + n), ...more });
+  const rest = [ahead(2), live(20, { sender: "b" }), queued(3, 21), queued(4, 21)];
+  test.each([
+    ["from the start", [[ahead(1), ...rest]], []],
+    ["after a step", [[live(0), ahead(1, { clockStepMs: 3_600_000 }), ...rest]], [0]],
+    ["after a restart", [[live(0)], [ahead(1), ...rest]], [0]],
+  ])("%s", async (_, parts, before) => {
+    const path = await logOf(...parts);
+    expect(await readings(path)).toEqual([...before, "1 at 3601", "2 at 3602", 3, 4]);
+  });
+});
+
+test("late readings fill an outage while the clock is in the future", async () => {
+  const aheadMs = Date.now();
+  const later = [status(4, "silent"), ...range(2, 9).map((n) => queued(n, 9)), ...lives(9, 11)];
+  const path = await logOf([
+    ...lives(0, 2),
+    ...later.map((event) => ({ ...event, timeMs: event.timeMs + aheadMs })),
+  ]);
+  const events = await eventsOf(path, { bySendTime: true });
+  expect(events.map((each) => each.status ?? each.sequence)).toEqual(range(0, 11));
+});
+
+test("a restart with an earlier clock is one step", async () => {
+  const path = await logOf(
+    [{ ...running(0), id: "b" }, live(0), live(60, { sequence: 1 })],
+    [running(40), fetched(37, 40, { sequence: 2 }), live(41), live(70)],
+  );
+  const events = await eventsOf(path, { bySendTime: true });
+  expect(events.flatMap(({ clockStepMs }) => clockStepMs ?? [])).toEqual([-23_000]);
+});

@@ -2,7 +2,7 @@
 import { obtain } from "../../../util/collections/obtain.ts";
 import type { LossEvent, MessageEvent, MonitorEvent, ProgramEvent } from "../../monitor/events.ts";
 import { earlierTimeOf, type Stretch } from "../file/late-index.ts";
-import type { Part } from "../file/part.ts";
+import type { Part, PartChunk } from "../file/part.ts";
 import type { Span } from "../file/periods.ts";
 import type { RecordedTopic, RecordingInfo, RollupChoice } from "../file/types.ts";
 import { withoutStep } from "../moment.ts";
@@ -22,6 +22,8 @@ import { Source, sequenceOf } from "./source.ts";
 
 type Batch = readonly MonitorEvent[];
 export type Batches = AsyncIterable<Batch> | Iterable<Batch>;
+type Chunk = Pick<PartChunk, "events" | "setBackCount">;
+export type Chunks = AsyncIterable<Chunk> | Iterable<Chunk>;
 
 const batchCount = 4_096;
 const sourcesMax = 100_000;
@@ -67,11 +69,11 @@ export class SendOrder {
   ) {
     this.#parts = parts;
     this.#stretches = lateStretchesOf(parts);
-    this.#passes = new Passes(parts);
     this.#span = span;
     this.#isWanted = isWanted;
     this.#rollups = rollups && choiceWithin(rollups, span);
-    this.#endMs = info.lastMs;
+    this.#endMs = info.periods.at(-1)?.lastMs ?? Infinity;
+    this.#passes = new Passes(parts, this.#endMs);
     this.#topics = new Map(info.topics.map((each) => [each.topic, each]));
     this.#sleepers = new Set(info.programs.filter(({ sleeps }) => sleeps).map(({ id }) => id));
     this.#unnamed = new Map(info.programs.map((each) => [each.id, each]));
@@ -94,36 +96,42 @@ export class SendOrder {
     return next.some(isNear) || this.#stretches.some(isNear);
   }
 
-  /**
-   * @param batches The next events in the order of recording.
-   * @param part The part that has them; undefined for the events of a break.
-   */
-  async *merge(batches: Batches, part?: Part): AsyncGenerator<Batch> {
+  /** @param chunks The next events of a part, in the order of recording. */
+  async *merge(chunks: Chunks, part: Part): AsyncGenerator<Batch> {
+    for await (const { events, setBackCount } of chunks)
+      yield* this.#mergeBatch(events, this.#passes.of(part, setBackCount), part);
+  }
+
+  /** @param events Those of a break. They have the time of its start or of its end. */
+  async *mergeBreak(events: Batch, before: Part, part: Part): AsyncGenerator<Batch> {
+    const startCount = events.findLastIndex(({ timeMs }) => timeMs === before.all.endMs) + 1;
+    yield* this.#mergeBatch(events.slice(0, startCount), this.#pass);
+    yield* this.#mergeBatch(events.slice(startCount), this.#passes.of(part, 0));
+  }
+
+  /** @param part The part that has the events; undefined for those of a break. */
+  async *#mergeBatch(events: Batch, pass: number, part?: Part): AsyncGenerator<Batch> {
     // An earlier release has listed no late events, so they stay in place.
     const isIndexed = part?.own.late.isEmpty === false;
-    const passAt = part && this.#passes.counterOf(part);
-    for await (const events of batches) {
-      for (const event of events) {
-        const { timeMs, clockStepMs } = event;
-        const pass = passAt?.(timeMs) ?? this.#pass;
-        const isSetBack = pass > this.#pass;
-        if (isSetBack) {
-          this.#pass = pass;
-          // The step lies between the late events of the two passes.
-          while (!this.#advanceTo(-Infinity, false)) yield await this.#pause(timeMs);
-          this.#clockStepMs = clockStepMs ?? this.#clockStepMs;
-        }
-        const isMoved = isIndexed && timeMs >= this.#startMs && earlierTimeOf(event) !== undefined;
-        while (!this.#advanceTo(timeMs, isMoved)) yield await this.#pause(timeMs);
-        if (!isSetBack) this.#clockStepMs = clockStepMs ?? this.#clockStepMs;
-        if (!isMoved) this.#add(withoutStep(event), part === undefined);
-        else if (event.kind === "message") {
-          this.#sourceOf(event).passLate(event);
-          this.#overtaken.passLate(event);
-        }
+    for (const event of events) {
+      const { timeMs, clockStepMs } = event;
+      const beginsPass = pass > this.#pass;
+      if (beginsPass) {
+        this.#pass = pass;
+        // The step lies between the late events of the two passes.
+        while (!this.#advanceTo(-Infinity, false)) yield await this.#pause(timeMs);
+        this.#clockStepMs = clockStepMs ?? this.#clockStepMs;
       }
-      yield this.#output.splice(0);
+      const isMoved = isIndexed && timeMs >= this.#startMs && earlierTimeOf(event) !== undefined;
+      while (!this.#advanceTo(timeMs, isMoved)) yield await this.#pause(timeMs);
+      if (!beginsPass) this.#clockStepMs = clockStepMs ?? this.#clockStepMs;
+      if (!isMoved) this.#add(withoutStep(event), part === undefined);
+      else if (event.kind === "message") {
+        this.#sourceOf(event).passLate(event);
+        this.#overtaken.passLate(event);
+      }
     }
+    yield this.#output.splice(0);
   }
 
   /** The late events between the last recorded one and the end of the span. */
