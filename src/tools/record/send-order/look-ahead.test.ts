@@ -16,7 +16,7 @@ test("after each drain, send order reads exactly half a window ahead", async () 
       yield await Promise.resolve([lateOf(sequence, byteCount)]);
   });
   onTestFinished(() => spy.mockRestore());
-  const info = { periods: [], topics: [], programs: [] };
+  const info = { topics: [], programs: [] };
   const order = new SendOrder([], info, { fromMs: 0, toMs: Infinity }, () => true);
   const batches = [];
   for await (const batch of order.finish())

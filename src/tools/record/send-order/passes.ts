@@ -17,8 +17,8 @@ export class Passes {
   readonly #periods: Period[][] = [];
   readonly #passesByPart = new Map<Part, readonly [first: number, last: number]>();
 
-  /** @param endMs The time of the last event. */
-  constructor(parts: readonly Part[], endMs: number) {
+  constructor(parts: readonly Part[]) {
+    const endMs = parts.findLast(({ all }) => !all.isEmpty)?.all.endMs ?? Infinity;
     for (const part of parts) {
       // No step is reported if a recorder starts with a clock that is ahead.
       const isAhead = !part.repeatsState && part.all.startMs > endMs;
@@ -29,6 +29,11 @@ export class Passes {
 
   get last(): number {
     return Math.max(0, this.#periods.length - 1);
+  }
+
+  /** The time of a pass's last event. */
+  endMsOf(pass: number): number {
+    return this.#periods[pass]?.at(-1)?.lastMs ?? Infinity;
   }
 
   /** @param setBackCount How often the clock was set back within the part before that point. */

@@ -397,9 +397,9 @@ test("a backlog fills an outage from before a clock was wrong for a while", asyn
     live(10, { sender: "b" }),
     wrong(11),
     live(12, { sender: "b", clockStepMs: 3_600_000 }),
-    ...range(1, 10).map((n) => queued(n, 13)),
+    ...range(1, 13).map((n) => queued(n, 13)),
   ]);
-  expect(await shown(path)).toEqual([...range(0, 11), "11 at -3589", 12]);
+  expect(await shown(path)).toEqual([...range(0, 11), 10, "11 at -3589", 11, 12, 12]);
 });
 
 test("a span that begins at a checkpoint after a step has its late readings in place", async () => {
@@ -443,4 +443,15 @@ test("a restart with an earlier clock is one step", async () => {
   );
   const events = await eventsOf(path, { bySendTime: true });
   expect(events.flatMap(({ clockStepMs }) => clockStepMs ?? [])).toEqual([-23_000]);
+});
+
+test("a status that a backlog has withheld is shown before the clock is set back", async () => {
+  const path = await logOf([
+    live(3_600),
+    queued(3_601, 3_603),
+    status(3_603.5, "silent"),
+    live(3_604, { sender: "b" }),
+    live(5, { sender: "b" }),
+  ]);
+  expect(await shown(path)).toEqual([3_600, 3_601, 3_604, "silent at 3604", 5]);
 });

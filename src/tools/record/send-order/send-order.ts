@@ -35,7 +35,6 @@ export class SendOrder {
   readonly #span: Span;
   readonly #isWanted: Wanted["isWanted"];
   readonly #rollups: RollupChoice | undefined;
-  readonly #endMs: number;
   readonly #topics: ReadonlyMap<string | undefined, RecordedTopic>;
   /** The programs that have had no event yet. */
   readonly #unnamed: Map<string | undefined, ProgramEvent>;
@@ -72,8 +71,7 @@ export class SendOrder {
     this.#span = span;
     this.#isWanted = isWanted;
     this.#rollups = rollups && choiceWithin(rollups, span);
-    this.#endMs = info.periods.at(-1)?.lastMs ?? Infinity;
-    this.#passes = new Passes(parts, this.#endMs);
+    this.#passes = new Passes(parts);
     this.#topics = new Map(info.topics.map((each) => [each.topic, each]));
     this.#sleepers = new Set(info.programs.filter(({ sleeps }) => sleeps).map(({ id }) => id));
     this.#unnamed = new Map(info.programs.map((each) => [each.id, each]));
@@ -117,9 +115,8 @@ export class SendOrder {
       const { timeMs, clockStepMs } = event;
       const beginsPass = pass > this.#pass;
       if (beginsPass) {
-        this.#pass = pass;
         // The step lies between the late events of the two passes.
-        while (!this.#advanceTo(-Infinity, false)) yield await this.#pause(timeMs);
+        yield* this.#endPassesBefore(pass, timeMs);
         this.#clockStepMs = clockStepMs ?? this.#clockStepMs;
       }
       const isMoved = isIndexed && timeMs >= this.#startMs && earlierTimeOf(event) !== undefined;
@@ -137,9 +134,15 @@ export class SendOrder {
   /** The late events between the last recorded one and the end of the span. */
   async *finish(): AsyncGenerator<Batch> {
     const { fromMs, toMs } = this.#span;
-    this.#pass = this.#passes.last;
+    yield* this.#endPassesBefore(this.#passes.last, fromMs);
     while (!this.#advanceTo(toMs, true)) yield await this.#pause(fromMs);
     yield this.#output.splice(0);
+  }
+
+  /** @param timeMs That of the next event. */
+  async *#endPassesBefore(pass: number, timeMs: number): AsyncGenerator<Batch> {
+    for (; this.#pass < pass; this.#pass++)
+      while (!this.#advanceTo(Infinity, true)) yield await this.#pause(timeMs);
   }
 
   /** It reads ahead, because the next late event of a source shows whether an outage was filled. */
@@ -151,10 +154,10 @@ export class SendOrder {
   #advanceTo(timeMs: number, isInclusive: boolean): boolean {
     while (!this.#needsWindow && this.#output.length < batchCount) {
       const first = this.#queue.at(-1);
-      const next = first !== undefined && first.pass <= this.#pass ? first : undefined;
+      const next = first?.pass === this.#pass ? first : undefined;
       const nextMs = Math.min(next?.sentMs ?? Infinity, this.#dueMs);
-      const isLater = nextMs === Infinity || nextMs > timeMs || (nextMs === timeMs && !isInclusive);
-      if (isLater && (next?.pass ?? this.#pass) === this.#pass) return true;
+      if (nextMs === Infinity || nextMs > timeMs || (nextMs === timeMs && !isInclusive))
+        return true;
       if (next?.sentMs !== nextMs) {
         this.#settle();
         continue;
@@ -275,9 +278,10 @@ export class SendOrder {
     this.#dueMs = Math.min(this.#dueMs, this.#dueMsOf(source));
   }
 
-  /** The recording ends with the recorded state. */
+  /** A pass ends with the recorded state, unless a source's late readings continue in the next. */
   #dueMsOf({ dueMs }: Source): number {
-    return this.#pass < this.#passes.last ? dueMs : Math.min(dueMs, this.#endMs);
+    if (dueMs === Infinity && this.#pass < this.#passes.last) return Infinity;
+    return Math.min(dueMs, this.#passes.endMsOf(this.#pass));
   }
 
   #settle(): void {
