@@ -398,8 +398,9 @@ test("a backlog fills an outage from before a clock was wrong for a while", asyn
     wrong(11),
     live(12, { sender: "b", clockStepMs: 3_600_000 }),
     ...range(1, 13).map((n) => queued(n, 13)),
+    live(14),
   ]);
-  expect(await shown(path)).toEqual([...range(0, 11), 10, "11 at -3589", 11, 12, 12]);
+  expect(await shown(path)).toEqual([...range(0, 11), 10, "11 at -3589", 11, 12, 12, 14]);
 });
 
 test("a span that begins at a checkpoint after a step has its late readings in place", async () => {
