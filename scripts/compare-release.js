@@ -7,7 +7,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync }
 import { basename, join, resolve } from "node:path";
 import process from "node:process";
 
-const lastRelease = { version: "0.8.0", commit: "034bba3e" };
+const lastRelease = { version: "0.9.0", commit: "c535acbc" };
 
 const [program = "", ...args] = process.argv.slice(2);
 const usage = "usage: node scripts/compare-release.js PROGRAM [ARGUMENT...]";

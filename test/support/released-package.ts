@@ -18,7 +18,8 @@ export class ReleasedPackage {
       | "b96e2754"
       | "6398ae39"
       | "05e4eeb2"
-      | "034bba3e" = "6e1bd76",
+      | "034bba3e"
+      | "c535acbc" = "6e1bd76",
   ) {
     // Within the repository, where its dependencies are found. What is in `node_modules` is run as it is.
     mkdirSync(".cache", { recursive: true });
