@@ -228,7 +228,7 @@ const releaseStages = [
   {
     name: "settings",
     proves:
-      "every reader has the last confirmed setting after faults, and settings work with 0.6 to 0.8",
+      "every reader has the last confirmed setting after faults, and settings work with 0.6 to 0.9",
     command: `TEST_SEED=${seed} ${vitest} --project release test/release/settings/`,
     minutesMax: 30,
   },

@@ -16,8 +16,8 @@ const environment = resolve(".cache/python-client");
 const python = join(environment, "bin/python");
 const inPackage = /** @type {const} */ ({ cwd: "clients/python", stdio: "inherit" });
 const checks = ["ruff check", "ruff format --check", "mypy", "pytest -q"];
-const newestReleases = { "0.7.0": "05e4eeb2", "0.8.0": "034bba3e" };
-const olderReleases = { "0.6.0": "6398ae39" };
+const newestReleases = { "0.8.0": "034bba3e", "0.9.0": "c535acbc" };
+const olderReleases = { "0.6.0": "6398ae39", "0.7.0": "05e4eeb2" };
 const releases = process.argv.includes("--older") ? olderReleases : newestReleases;
 /** Leaves out the tests that need no server, and those of the current manual. */
 const acrossVersions = "pytest -q --ignore=tests/test_types.py --ignore=tests/test_manual.py";

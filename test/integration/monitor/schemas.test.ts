@@ -214,8 +214,8 @@ test("an export and plexo play read two versions of one program, and earlier rel
   expect(lines.map((line) => JSON.parse(line).value.actual)).toEqual([20, 21, 22]);
 
   const readers = await Promise.all(
-    ["4bf95755", "ef526646", "b96e2754", "6398ae39", "05e4eeb2", "034bba3e"].map((commit) =>
-      release(commit).load("record/index"),
+    ["4bf95755", "ef526646", "b96e2754", "6398ae39", "05e4eeb2", "034bba3e", "c535acbc"].map(
+      (commit) => release(commit).load("record/index"),
     ),
   );
   const bytes = await readFile(path);

@@ -22,6 +22,7 @@ test.for([
   ["0.6", "6398ae39", 'nobody answers dev.shop.Open.json for the key "7"'],
   ["0.7", "05e4eeb2", 'nobody answers dev.shop.Open.json for the key "7"'],
   ["0.8", "034bba3e", 'nobody answers dev.shop.Open.json for the key "7"'],
+  ["0.9", "c535acbc", 'nobody answers dev.shop.Open.json for the key "7"'],
 ])(
   "a requester of plexo %s reaches the responder of its key, or fails",
   { timeout: 120_000 },

@@ -10,6 +10,7 @@ const releases = {
   "0.6": new ReleasedPackage("6398ae39"),
   "0.7": new ReleasedPackage("05e4eeb2"),
   "0.8": new ReleasedPackage("034bba3e"),
+  "0.9": new ReleasedPackage("c535acbc"),
 };
 afterAll(() => {
   for (const release of Object.values(releases)) release.remove();
@@ -75,8 +76,10 @@ describe.each([
   ["0.6", "int64", "current", "int32"],
   ["0.7", "int32", "current", "int64"],
   ["0.8", "int32", "current", "int64"],
+  ["0.9", "int32", "current", "int64"],
   ["0.7", "int64", "current", "int32"],
   ["0.8", "int64", "current", "int32"],
+  ["0.9", "int64", "current", "int32"],
   ["current", "int32", "0.4", "int64"],
   ["current", "int64", "0.4", "int32"],
   ["current", "int32", "0.5", "int64"],
@@ -84,8 +87,10 @@ describe.each([
   ["current", "int64", "0.6", "int32"],
   ["current", "int32", "0.7", "int64"],
   ["current", "int32", "0.8", "int64"],
+  ["current", "int32", "0.9", "int64"],
   ["current", "int64", "0.7", "int32"],
   ["current", "int64", "0.8", "int32"],
+  ["current", "int64", "0.9", "int32"],
 ])("%s writes an %s, and %s reads an %s", (...cast) => {
   test("a kept value is fresh", async () => {
     const { writer, reader } = await connect(...cast);

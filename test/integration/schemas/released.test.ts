@@ -19,6 +19,7 @@ const releases = {
   "0.6": new ReleasedPackage("6398ae39"),
   "0.7": new ReleasedPackage("05e4eeb2"),
   "0.8": new ReleasedPackage("034bba3e"),
+  "0.9": new ReleasedPackage("c535acbc"),
 };
 afterAll(() => {
   for (const release of Object.values(releases)) release.remove();
@@ -67,7 +68,7 @@ test.each(Object.keys(releases))("%s reads and bridges messages with ids", async
   expect([...sender.incidents, ...bridge.incidents, ...panel.incidents]).toEqual([]);
 });
 
-describe.each(["0.3", "0.4", "0.5", "0.6", "0.7", "0.8"])("a store of %s", (version) => {
+describe.each(["0.3", "0.4", "0.5", "0.6", "0.7", "0.8", "0.9"])("a store of %s", (version) => {
   const durable = { keep: true, durable: true };
 
   /** Starts a program with the store, and returns its value and that value's stale reason. */
@@ -109,7 +110,7 @@ test.each([
   );
 });
 
-test.each(["0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8"])(
+test.each(["0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8", "0.9"])(
   "%s reads and bridges a snapshot with refused keys",
   async (version) => {
     const folder = mkdtempSync(join(tmpdir(), "plexo-refused-"));

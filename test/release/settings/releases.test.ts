@@ -8,7 +8,7 @@ import { current, unpack } from "../../services/ways/settings/versions.ts";
 const defer = deferToEnd();
 beforeAll(setUpPython);
 
-for (const name of ["0.6", "0.7", "0.8"] as const) {
+for (const name of ["0.6", "0.7", "0.8", "0.9"] as const) {
   const release = await unpack(name, defer);
   for (const configuration of configurations) {
     testSite({ ...configuration, servers: current, clients: release });

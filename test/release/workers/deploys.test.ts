@@ -12,6 +12,7 @@ const firstVersions = [
   ["0.6", "0.6"],
   ["0.7", "0.7"],
   ["0.8", "0.8"],
+  ["0.9", "0.9"],
   ["this version", undefined],
 ] as const;
 

@@ -21,6 +21,7 @@ const commits = {
   "0.6": "6398ae39",
   "0.7": "05e4eeb2",
   "0.8": "034bba3e",
+  "0.9": "c535acbc",
 } as const;
 
 /** One release of a worker's code. */

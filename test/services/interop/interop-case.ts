@@ -44,6 +44,7 @@ const laterReleases = [
   "released-0.6",
   "released-0.7",
   "released-0.8",
+  "released-0.9",
 ] as const;
 const acts: readonly Act[] = ["sender", "responder"];
 

@@ -34,7 +34,7 @@ import { requestCasesOf } from "./requests/cases.ts";
 import { type InteropScene, nameOf as nameOfScene } from "./scenes/scene.ts";
 import { scenesOf } from "./scenes/scenes.ts";
 import { Stage } from "./scenes/stage.ts";
-import { leftOutRelease, quickSelectionOf } from "./selection.ts";
+import { leftOutReleases, quickSelectionOf } from "./selection.ts";
 import { peerInPython } from "./set-up/in-python.ts";
 import { setUpReleased } from "./set-up/released.ts";
 import { setUpRust } from "./set-up/rust.ts";
@@ -50,6 +50,7 @@ const setUps = {
   "released-0.6": () => setUpReleased("released-0.6"),
   "released-0.7": () => setUpReleased("released-0.7"),
   "released-0.8": () => setUpReleased("released-0.8"),
+  "released-0.9": () => setUpReleased("released-0.9"),
   original: async () => peerInPython("original", await setUpOriginal()),
   pyzmq: async () => peerInPython("pyzmq", await setUpPyzmq(), "envelopes packed by hand"),
   rust: setUpRust,
@@ -69,7 +70,7 @@ const startedMs = performance.now();
 const peers: Peer[] = [ours];
 const missing: CaseResult[] = [];
 for (const [name, setUp] of Object.entries(setUps)) {
-  if (isQuick && name === leftOutRelease) continue;
+  if (isQuick && leftOutReleases.includes(name)) continue;
   const peer = await unlessMissing(name, setUp);
   if (peer !== undefined) peers.push(peer);
 }
@@ -88,7 +89,8 @@ for (const { name, detail } of missing) console.log(`\nleft out: ${name}: ${deta
 if (process.argv.includes("--set-up"))
   process.exit(missing.length > 0 && peersArePromised() ? 1 : 0);
 const isWanted = (name: string): boolean =>
-  words.every((word) => name.includes(word)) && !(isQuick && name.includes(leftOutRelease));
+  words.every((word) => name.includes(word)) &&
+  !(isQuick && leftOutReleases.some((release) => name.includes(release)));
 const cases = (isQuick ? quickSelectionOf(casesOf(peers)) : casesOf(peers)).filter((each) =>
   isWanted(`${each.plot.column}; ${nameOf(each)}`),
 );

@@ -25,6 +25,7 @@ export interface Peer {
     | "released-0.6"
     | "released-0.7"
     | "released-0.8"
+    | "released-0.9"
     | "original"
     | "pyzmq"
     | "rust";

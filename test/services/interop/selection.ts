@@ -3,8 +3,8 @@ import type { InteropCase } from "./interop-case.ts";
 import { isReleased } from "./peer.ts";
 import { exchange } from "./plots/exchange.ts";
 
-/** Each release costs CI time. Only the full run has this one, whose neighbours are both in the selection. */
-export const leftOutRelease = "released-0.6";
+/** Each release costs CI time. Only the full run has these, whose neighbours are all in the selection. */
+export const leftOutReleases: readonly string[] = ["released-0.4", "released-0.6"];
 
 /**
  * Picks cases with plexo until they cover all combinations of `combinationsOf` (a greedy
@@ -21,10 +21,10 @@ export function quickSelectionOf(all: readonly InteropCase[]): readonly InteropC
       [setting.sender, setting.responder].every(({ name }) => !names.includes(name)),
     );
   for (const pool of [
-    without("released-0.4", "released-0.5", "released-0.7", "released-0.8"),
-    without("released-0.5", "released-0.7", "released-0.8"),
-    without("released-0.7", "released-0.8"),
-    without("released-0.8"),
+    without("released-0.5", "released-0.7", "released-0.8", "released-0.9"),
+    without("released-0.7", "released-0.8", "released-0.9"),
+    without("released-0.8", "released-0.9"),
+    without("released-0.9"),
     candidates,
   ]) {
     while (pool.some(({ missing }) => missing.length > 0)) {

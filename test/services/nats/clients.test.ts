@@ -36,6 +36,7 @@ const commits = {
   "0.6": "6398ae39",
   "0.7": "05e4eeb2",
   "0.8": "034bba3e",
+  "0.9": "c535acbc",
 } as const;
 const patiently = { timeoutMs: 60_000 };
 
@@ -79,6 +80,7 @@ test.each([
   ["0.6", "MQTT"],
   ["0.7", "MQTT"],
   ["0.8", "a stream"],
+  ["0.9", "a stream"],
 ] as const)("a reader of %s on %s follows a device and a sleeper", async (version, transport) => {
   const { library, kept, question } = await load(version);
   const { plexus, connect } = await startServer();

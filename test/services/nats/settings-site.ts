@@ -17,7 +17,7 @@ import { startServer } from "./server.ts";
 export const today = { ...plexo, jsonCodec, ClientServer, HttpGateway, fileStore };
 
 export async function released(
-  commit: "b96e2754" | "6398ae39" | "05e4eeb2" | "034bba3e",
+  commit: "b96e2754" | "6398ae39" | "05e4eeb2" | "034bba3e" | "c535acbc",
   ...more: string[]
 ): Promise<typeof today> {
   const release = new ReleasedPackage(commit);

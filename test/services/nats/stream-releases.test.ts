@@ -19,6 +19,7 @@ const releases = {
   "0.6": new ReleasedPackage("6398ae39"),
   "0.7": new ReleasedPackage("05e4eeb2"),
   "0.8": new ReleasedPackage("034bba3e"),
+  "0.9": new ReleasedPackage("c535acbc"),
 };
 afterAll(() => {
   for (const release of Object.values(releases)) release.remove();
@@ -162,6 +163,7 @@ test.each([
   ["0.6", 1],
   ["0.7", 1],
   ["0.8", 1],
+  ["0.9", 1],
 ] as const)(
   "workers of %s share a service with a current one and run each job once, with attemptsMax %i",
   async (release, attemptsMax) => {
@@ -263,8 +265,10 @@ describe.each([
   ["current", "0.6"],
   ["0.7", "current"],
   ["0.8", "current"],
+  ["0.9", "current"],
   ["current", "0.7"],
   ["current", "0.8"],
+  ["current", "0.9"],
 ] as const)("a requester of %s and a responder of %s", (requesterVersion, responderVersion) => {
   const match = (reply, request) => reply.id === request.id;
 

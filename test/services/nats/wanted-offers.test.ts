@@ -181,7 +181,7 @@ test("with a stream, where no native request can stand in, the first ask of a fu
   expect(await requester.ask(job(1), 0, patient)).toBe(1);
 });
 
-const alsoOnMqtt = ["b96e2754", "6398ae39", "05e4eeb2", "034bba3e"];
+const alsoOnMqtt = ["b96e2754", "6398ae39", "05e4eeb2", "034bba3e", "c535acbc"];
 const commits = ["e1bdc62a", "4bf95755", "ef526646", ...alsoOnMqtt];
 
 describe.each(commits)("beside release %s", (commit) => {

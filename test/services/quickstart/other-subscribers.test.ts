@@ -66,6 +66,7 @@ const releases = {
   "0.6": new ReleasedPackage("6398ae39"),
   "0.7": new ReleasedPackage("05e4eeb2"),
   "0.8": new ReleasedPackage("034bba3e"),
+  "0.9": new ReleasedPackage("c535acbc"),
 };
 afterAll(() => {
   for (const release of Object.values(releases)) release.remove();

@@ -18,6 +18,7 @@ const releases = [
   "released-0.6",
   "released-0.7",
   "released-0.8",
+  "released-0.9",
 ] as const;
 
 export function keptVersionCasesOf(servers: Servers): readonly Playable[] {

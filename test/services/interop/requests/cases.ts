@@ -70,6 +70,8 @@ export function requestCasesOf(servers: Servers, isQuick: boolean): readonly Pla
     ...(isQuick ? [] : bridges("released-0.7")),
     ...casts("released-0.8"),
     ...(isQuick ? [] : bridges("released-0.8")),
+    ...casts("released-0.9"),
+    ...(isQuick ? [] : bridges("released-0.9")),
   ];
 }
 

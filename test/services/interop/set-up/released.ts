@@ -14,6 +14,7 @@ const releases = {
   "released-0.6": { commit: "6398ae39", description: "release 0.6.0 of this package" },
   "released-0.7": { commit: "05e4eeb2", description: "release 0.7.0 of this package" },
   "released-0.8": { commit: "034bba3e", description: "release 0.8.0 of this package" },
+  "released-0.9": { commit: "c535acbc", description: "release 0.9.0 of this package" },
 } as const;
 
 export type Release = keyof typeof releases;

@@ -16,7 +16,12 @@ export interface Version {
   readonly pythonEnv: typeof pythonClientEnv;
 }
 
-const commits = { "0.6": "6398ae39", "0.7": "05e4eeb2", "0.8": "034bba3e" } as const;
+const commits = {
+  "0.6": "6398ae39",
+  "0.7": "05e4eeb2",
+  "0.8": "034bba3e",
+  "0.9": "c535acbc",
+} as const;
 
 export const current: Version = {
   name: "current",
