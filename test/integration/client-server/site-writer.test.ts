@@ -4,10 +4,11 @@ import { jsonCodec } from "plexo/json";
 import { fileStore } from "plexo/store";
 import { expect, test } from "vitest";
 import * as z from "zod";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { makeFolder } from "../../support/console/running-serve.ts";
 import { namespace } from "../../support/neurons.ts";
 import { quietPlexus } from "../../support/wired.ts";
-import { serve, Temperature, visit } from "../client/site.ts";
+import { SetTarget, serve, Temperature, visit } from "../client/site.ts";
 
 function targetIn(unit: string, name = "Target") {
   const codec = jsonCodec(
@@ -70,4 +71,30 @@ test("a refused call rejects with a public error, and changes nothing", async ()
     await expect(result).rejects.toThrow(errorClass);
   }
   expect(plexus.state(Target).get("A")).toEqual(value);
+});
+
+test("a running handler writes after the clients have left, until its plexus stops sending", async () => {
+  const directory = makeFolder()("store");
+  const site = await start(directory);
+  const { clients, plexus } = site;
+  await clients.transmit(Mode, "eco");
+  const started = makeLatch();
+  await plexus.answer(SetTarget, async (target) => {
+    started.open();
+    await expect.poll(() => clients.clients.length).toBe(0);
+    await clients.close();
+    await clients.transmit(Target, target);
+    return `${await clients.withdraw(Mode)}`;
+  }).ready;
+  await visit(site);
+  const reply = plexus.ask(SetTarget, value, { timeoutMs: 60_000 });
+  await started.opened;
+  await plexus.close({ lingerMs: 60_000 });
+  expect(await reply).toBe("true");
+  await expect(clients.transmit(Target, value)).rejects.toThrow("the client server is closed");
+
+  const { client } = await visit(await start(directory));
+  const [targets, mode] = [client.state(Target), client.state(Mode)];
+  await Promise.all([targets.ready, mode.ready]);
+  expect([...targets.entries(), ...mode.entries()]).toMatchObject([{ value, isStale: false }]);
 });

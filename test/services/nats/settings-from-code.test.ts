@@ -1,5 +1,8 @@
 /** A server's own code writes settings that replicas share. */
+import { Neuron } from "plexo";
+import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { expectAll, startProgram, startReplica, startStream, Target } from "./settings-site.ts";
 
 test("another replica can delete a setting, and a deploy leaves the others fresh", async () => {
@@ -36,4 +39,23 @@ test("a deletion that leaves a program's own value causes an incident", async ()
   await expectAll([replica.page.state(Target)], { A: 12 });
   await replica.clientServer.withdraw(Target, "A");
   await expect.poll(() => replica.incidents.join()).toContain("must itself withdraw");
+});
+
+test("a job that is running when its plexus closes can save a setting", async () => {
+  const { url } = await startStream();
+  const { plexus, clientServer } = await startReplica(`${url}&service=cellar`);
+  const Chill = new Neuron("Chill", "dev.brewery", jsonCodec());
+  const [started, closing] = [makeLatch(), makeLatch()];
+  await plexus.react(Chill, async (target) => {
+    started.open();
+    await closing.opened;
+    await clientServer.close();
+    await clientServer.transmit(Target, target);
+  }).ready;
+  await plexus.transmit(Chill, { tank: "A", degrees: 4 });
+  await started.opened;
+  const closed = plexus.close({ lingerMs: 60_000 });
+  closing.open();
+  await closed;
+  await expectAll([(await startReplica(url)).page.state(Target)], { A: 4 });
 });
