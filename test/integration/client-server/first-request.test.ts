@@ -98,6 +98,20 @@ test("a responder for all keys gets no request of a device, and its offers do no
   expect(offersBefore(`["${last}"]`)).toBeLessThan(deviceCount);
 });
 
+test("the early requests of a new requester alternate between responders without keys", async () => {
+  const [Adjust, Count] = [questionOf("Adjust"), questionOf("Count", plain, {})];
+  const { requester, join } = await startFleet(Adjust, 2 * deviceCount);
+  await join().answer(Count, () => ({ id: "one" })).ready;
+  await join().answer(Count, () => ({ id: "two" })).ready;
+
+  const ids = [];
+  const ask = (question: typeof Count) => requester.ask(question, { id: last }, patient);
+  await Promise.all([ask(Adjust), ask(Count)]);
+  for (let count = 0; count < 6; count++) ids.push((await ask(Count)).id);
+
+  expect(new Set(ids)).toEqual(new Set(["one", "two"]));
+});
+
 test.for([
   { codec: plain, isNamed: true },
   { codec: secret, isNamed: false },
