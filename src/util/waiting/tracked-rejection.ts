@@ -5,8 +5,11 @@ export class TrackedRejection extends Promise<never> {
   readonly cause: unknown;
   #isHandled = false;
 
-  /** @throws {RangeError} if the call stack is almost full, as in a long chain of reactants. */
-  constructor(cause: unknown) {
+  /**
+   * @param delay The promise rejects only after this one has resolved.
+   * @throws {RangeError} if the call stack is almost full, as in a long chain of reactants.
+   */
+  constructor(cause: unknown, delay?: Promise<void>) {
     // A stack overflow inside the executor would reject the promise before it has a handler, which
     // ends the process. So trigger any overflow before the promise exists.
     checkStackRoom();
@@ -17,7 +20,8 @@ export class TrackedRejection extends Promise<never> {
     this.cause = cause;
     // Prevents an unhandled rejection, which would end the process.
     super.then(undefined, () => {});
-    reject(cause);
+    if (delay) void delay.then(() => reject(cause));
+    else reject(cause);
   }
 
   /** `then` and `catch` return a plain promise. */

@@ -76,3 +76,9 @@ test("a refused client's loop gets its reply after the next login", async () => 
   while (reply === undefined) reply = await ask().catch(() => undefined);
   expect(reply).toBe("set");
 });
+
+test("a loop of transmit in a refused client lets the event loop run", async () => {
+  const site = await serve({ token: "the right token for this test" });
+  const { client } = await visit(site, { token: "a wrong token" });
+  await expectBrake(() => client.transmit(SetTarget.asked, target), { name: "TransportError" });
+});
