@@ -253,6 +253,16 @@ describe("SendBuffer, back-pressure", () => {
     expect([buffer.writable, target.writableCount]).toEqual([true, 1]);
   });
 
+  test("the writes of earlier turns do not count towards that limit", async () => {
+    const { buffer } = bufferOf({ turnMax: 640, highWater: 1e6 });
+    for (let turn = 0; turn < 3; turn++) {
+      put(buffer, "x".repeat(500));
+      buffer.flush();
+      expect([buffer.writable, buffer.pendingBytes]).toEqual([true, 0]);
+      await nextTurn();
+    }
+  });
+
   test("the sender may send from within `writable`", () => {
     const { buffer, target } = bufferOf({ highWater: 10 });
     target.takesAtOnce = false;
