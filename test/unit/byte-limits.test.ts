@@ -27,6 +27,7 @@ import { ResponderSession } from "../../src/protocol/requests/responder-session.
 import { SessionCall } from "../../src/protocol/requests/session-call.ts";
 import { SubscriptionIndex } from "../../src/protocol/zmtp/subscription-index.ts";
 import { Subscriber } from "../../src/server/clients/message-feed.ts";
+import { Output as ClientOutput } from "../../src/server/clients/output.ts";
 import { Pool } from "../../src/server/console/history/pool.ts";
 import { EventFeed } from "../../src/server/http/event-feed.ts";
 import { ValueTable } from "../../src/store/value-table.ts";
@@ -284,14 +285,8 @@ async function expectDrained(countOf: () => number, drain: () => unknown) {
 }
 
 test.each(["resume", "end"])("the messages for a slow client, after %s", async (method) => {
-  const output = {
-    isCongested: true,
-    queuedBytes: 0,
-    resumeLater() {},
-    forget() {},
-    write() {},
-    send() {},
-  };
+  const output = new ClientOutput({ send() {}, bufferedBytes: () => 0 }, 1, () => {});
+  output.isCongested = true;
   const subscriber = new Subscriber(1, "all", output, 1);
   expect(["°C", "°F"].map((tail) => subscriber.offer(tail))).toEqual([true, false]);
   output.isCongested = false;

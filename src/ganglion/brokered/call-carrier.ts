@@ -106,6 +106,12 @@ export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrie
     return this.#parts.link.isConnected;
   }
 
+  overtakes(_peer: string, sinceMs: number): boolean {
+    const { outbox, hasStream } = this.#parts;
+    // A stream promises no order across types, and its messages also wait for other reasons.
+    return !hasStream && outbox.hasBurstSince(sinceMs) && this.reaches();
+  }
+
   check(frame: OutgoingFrame): void {
     if (frame.impulse !== undefined) this.#parts.host.checkSize(frame.impulse);
     const bytesMax = this.#parts.link.messageBytesMax - overheadOf(frame);

@@ -46,6 +46,10 @@ export class MessageCalls implements CallCarrier {
     return true;
   }
 
+  overtakes(_peer: string, sinceMs: number): boolean {
+    return this.#parts.messages.hasBurstSince(sinceMs);
+  }
+
   check({ impulse }: OutgoingFrame): void {
     if (impulse !== undefined) this.#parts.host.checkSize(impulse);
   }

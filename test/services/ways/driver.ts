@@ -40,6 +40,8 @@ export interface DriverOptions {
 export interface Entrance {
   readonly port: number;
   urlThrough(relayPort: number): string;
+  /** True while the connection to the program is full, so that further messages wait in a send queue. */
+  isFull(): boolean;
   /** For a server that would reconnect past the relay. */
   suspend?(): Promise<void>;
   resume?(): Promise<void>;

@@ -17,6 +17,8 @@ export interface Site {
   readonly start: (options?: { sleeps: boolean }) => Promise<Driver>;
   /** Waits for a new message of the program. What it has sent earlier has then reached the site. */
   readonly probe: (driver: Driver) => Promise<void>;
+  /** True while further messages to the program wait in a send queue. */
+  readonly isFull: () => boolean;
   /** Breaks the link, and refuses new connections. */
   readonly cut: () => Promise<void>;
   readonly restore: () => Promise<void>;
@@ -53,6 +55,7 @@ export async function openSite(way: Way, { expect, onTestFinished }: TestContext
     relay,
     disk,
     probe,
+    isFull: () => entrance.isFull(),
     async start({ sleeps } = { sleeps: false }) {
       const url = entrance.urlThrough(Number(relay.address.port));
       const driver = await way.start({ url, sleeps, defer, newStore: () => disk.newStore() });

@@ -27,13 +27,15 @@ export function cellOf<Name, Stage>(
   return { result: lack?.instead ?? "yes", run: lack?.run ?? run };
 }
 
+/** @param corner The heading of the first column, by which the table is found. */
 export function testTable<Name extends string, Stage>(
   scenes: readonly Scene<Name, Stage>[],
   names: readonly Name[],
+  corner = "promise",
 ): void {
   test("Guarantees shows these results", () => {
     const page = readFileSync("docs/guarantees.md", "utf8");
-    const head = ["promise", ...names];
+    const head = [corner, ...names];
     const body = scenes.map((scene) => [
       scene.promise,
       ...names.map((name) => cellOf(scene, name).result),

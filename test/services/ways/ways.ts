@@ -4,7 +4,7 @@
  */
 import { once } from "node:events";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
 import type { Plexus } from "plexo";
 import { ClientServer } from "plexo/client/server";
 import { MeshGanglion } from "plexo/mesh";
@@ -23,11 +23,17 @@ export const ways: ReadonlyMap<WayName, Way> = new Map([
   ["Python, `mesh://`", { listen: listenOnMesh, start: startPython }],
 ]);
 
-async function listenForClients(plexus: Plexus): Promise<Entrance> {
+/** Beyond this backlog in a socket, a `ClientServer` queues messages. */
+const congestedBytes = 256 * 1024;
+
+export async function listenForClients(plexus: Plexus): Promise<Entrance> {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const clients = new ClientServer(plexus, { server, types: [Setting] });
+  const sockets: Socket[] = [];
+  server.on("connection", (socket) => sockets.push(socket));
   return {
+    isFull: () => sockets.some(({ writableLength }) => writableLength > congestedBytes),
     port: (server.address() as AddressInfo).port,
     urlThrough: (port) => `ws://127.0.0.1:${port}`,
     close: () => clients.close().then(() => void server.close()),
@@ -50,6 +56,7 @@ async function listenOnMesh(plexus: Plexus): Promise<Entrance> {
     },
     urlThrough: (port) =>
       `mesh://${options.name}?interface=127.0.0.1&discovery=off&port=0&peers=127.0.0.1:${port}`,
+    isFull: () => mesh.stats().queueDepth > 0,
     suspend: close,
     resume: open,
     close,
