@@ -49,12 +49,12 @@ async def until(condition):
 
 
 @contextmanager
-def serve(folder, port=0, via=None):
+def serve(folder, port=0, via=None, main=MAIN):
     for name, token in {"admin.token": TOKEN, "read.token": READ_TOKEN}.items():
         (folder / name).touch(0o600)
         (folder / name).write_text(token)
     mesh = f"mesh://test-{token_hex(4)}?interface=127.0.0.1"
-    command = ["node", MAIN, "serve", via or mesh, f"--port={port}"]
+    command = ["node", main, "serve", via or mesh, f"--port={port}"]
     command += ["--token-file=admin.token", "--read-token-file=read.token"]
     with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True) as process:
         try:

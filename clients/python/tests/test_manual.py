@@ -16,6 +16,8 @@ PAGE = (ROOT / "docs/python.md").read_text(encoding="utf-8")
 PAGE = re.sub(r"\n## Shared types\n.*?(?=\n## )", "", PAGE, flags=re.DOTALL)
 MODULE, *PROGRAMS = re.findall(r"```python\n(.*?)```", PAGE, re.DOTALL)
 THERMOSTAT = PROGRAMS.pop(2)
+# test_jobs.py runs it, because it needs a stream.
+PROGRAMS = [program for program in PROGRAMS if "confirm=True" not in program]
 HARDWARE = """
 import itertools, os
 
