@@ -204,6 +204,8 @@ const releaseStages = [
   ...Object.entries({
     "nats-faults": "no message is lost when NATS servers and programs are killed under load",
     "nats-cluster": "no confirmed setting or job is missing after a leader's crash and a deploy",
+    "client-jobs":
+      "each confirmed job of 100 clients is stored once and booked, while replicas and the quorum fail",
     "mqtt-bursts": "retained messages arrive from a default mosquitto, or an incident says why not",
     browsers: "pages work in Firefox, with React, Vue and Svelte, and in throttled tabs",
     spreadsheets: "LibreOffice reads exports as they are meant, and finds no formula in them",
