@@ -24,6 +24,8 @@ export interface CommandOptions {
 
 /** How long a command waits for a receiver, or for a reply. */
 const timeoutMs = 10_000;
+/** How long a person waits for "Sent". A stalled subscriber must not hide the result for longer. */
+const flushMsMax = 2_000;
 
 const shownCharactersMax = 256 * 1024;
 const startLength = 2_000;
@@ -32,6 +34,8 @@ const hexBytesMax = 256;
 /** The transports are in one segment, so that the plexus forwards nothing between them. */
 const oneTransportWarning =
   "the message went only through the first transport that may have a receiver";
+const unflushedWarning =
+  "a subscriber or broker has not confirmed the message, so it may arrive late, or never";
 
 export function createCommands(options: CommandOptions): Handlers<keyof Commands> {
   return {
@@ -79,13 +83,26 @@ async function send(
     throw new Error(`nothing was sent: a value of ${topic} needs a key`);
   }
   await catalog.publish(type, encoded, { monitor });
+  const timeMs = monitor.nowMs;
   const warnings = [...encoded.warnings, ...refusalsOf(topic, encoded, network)];
   if (transportCount > 1) warnings.push(oneTransportWarning);
+  // A durable value is stored by now, and outlives this process.
+  if (!type.kept?.isDurable && !(await isFlushed(catalog))) warnings.push(unflushedWarning);
   return {
-    timeMs: monitor.nowMs,
+    timeMs,
     ...(type.kept !== undefined && { kept: key === undefined ? {} : { key } }),
     ...(warnings.length > 0 && { warnings }),
   };
+}
+
+/** In `plexo serve`, the transports belong to the catalog's plexus, not to the console's. */
+async function isFlushed({ plexus }: Catalog): Promise<boolean> {
+  try {
+    await plexus.flush({ signal: AbortSignal.timeout(flushMsMax) });
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 async function withdraw(
