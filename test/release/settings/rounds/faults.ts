@@ -1,9 +1,9 @@
 /** The faults that the operator causes. Each resolves when it has repaired what it broke. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Random } from "../../../../src/testing/index.ts";
+import type { StopSignal } from "../../../services/ways/settings/program.ts";
 import type { History, Member } from "./history.ts";
 import type { Link } from "./link.ts";
-import type { StopSignal } from "./program.ts";
 import type { Site } from "./site.ts";
 
 const replicas: readonly Member[] = ["replica 1", "replica 2"];

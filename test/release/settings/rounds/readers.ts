@@ -1,9 +1,9 @@
 /** A Node process and a Python process, which read the settings in every way. */
 import { join } from "node:path";
 import process from "node:process";
+import { Program } from "../../../services/ways/settings/program.ts";
 import type { Version } from "../../../services/ways/settings/versions.ts";
 import type { Shown } from "./expectation.ts";
-import { Program } from "./program.ts";
 
 /** What one reader shows. */
 export interface View {

@@ -3,12 +3,12 @@ import { join } from "node:path";
 import process from "node:process";
 import type { Client } from "plexo/client";
 import { Disk } from "../../../services/ways/disk.ts";
+import { Program, type StopSignal } from "../../../services/ways/settings/program.ts";
 import { Replica } from "../../../services/ways/settings/replica.ts";
 import type { Version } from "../../../services/ways/settings/versions.ts";
 import { freePort } from "../../../support/free-port.ts";
 import { NatsServer } from "../../../support/nats-server.ts";
 import { Link } from "./link.ts";
-import { Program, type StopSignal } from "./program.ts";
 import { Readers, type View } from "./readers.ts";
 
 export interface Plan {
