@@ -55,6 +55,7 @@ test("the guide's API stores an order once, its worker bills it, and a bad one i
 });
 
 test("the guide's machine sells while its server and NATS are down", async () => {
+  needs("POSIX signals");
   const server = await startServer({ jetstream: true });
   const port = await freePort();
   const { folder, start } = writePrograms({ nats: server.address, serve: `127.0.0.1:${port}` });
@@ -75,7 +76,7 @@ test("the guide's machine sells while its server and NATS are down", async () =>
   await serve();
   const sold = [1, 2, 3].map((receipt) => `machine-7/${receipt}`);
   await expect.poll(() => machine.output).toBe(sold.map((id) => `stored ${id}\n`).join(""));
-  machine.child.stdin.end();
+  machine.child.kill("SIGTERM");
   expect(await machine.ended).toEqual([0, null]);
   const billing = start("billing.mjs");
   await expect
