@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { ClosedError } from "../util/errors.ts";
 import { SendBuffer, type SendBufferOptions, type SendTarget } from "./send-buffer.ts";
 
@@ -261,6 +261,18 @@ describe("SendBuffer, back-pressure", () => {
       expect([buffer.writable, buffer.pendingBytes]).toEqual([true, 0]);
       await nextTurn();
     }
+  });
+
+  test("a write under a user's fake timers does not stall the later turns", async () => {
+    const { buffer, target } = bufferOf({ turnMax: 640, highWater: 1e6 });
+    vi.useFakeTimers();
+    put(buffer, "x".repeat(100));
+    buffer.flush();
+    vi.useRealTimers();
+    put(buffer, "x".repeat(900));
+    buffer.flush();
+    await nextTurn();
+    expect([target.taken.length, buffer.writable]).toEqual([1_000, true]);
   });
 
   test("the sender may send from within `writable`", () => {
