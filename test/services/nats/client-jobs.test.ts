@@ -1,8 +1,9 @@
 /** Jobs from `plexo/client`, judged by what the stream holds. */
-import { type Incident, Neuron, Question, TransportError, UsageError } from "plexo";
+import { type Incident, Neuron, openGanglion, Question, TransportError, UsageError } from "plexo";
 import type { Client } from "plexo/client";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
+import { startServer } from "../../integration/client-server/wire.ts";
 import { startServe } from "../../support/console/running-serve.ts";
 import { needs } from "../../support/platform.ts";
 import { Relay } from "../../support/relay.ts";
@@ -279,3 +280,31 @@ test.each(["down", "frozen"])(
     expect(await salesIn(nats)).toEqual([0, 1, 2, 3]);
   },
 );
+
+test("a stalled handler in the server neither hides nor stops the stream's confirmations", async () => {
+  const { nats, url } = await startStream();
+  const ganglia = [await openGanglion(url)];
+  const { plexus, incidents, ...server } = await startServer({}, { ganglia, sendTimeoutMs: 200 });
+  const machine = pageOf(server.url);
+  plexus.react(Sale, () => new Promise(() => {}), { queue: { limit: 300 } });
+  await Promise.all(numbers(1_200).map((n) => machine.transmit(Sale, n, confirmed)));
+  expect(await salesIn(nats)).toHaveLength(1_200);
+  await expect.poll(() => incidents.map(({ kind }) => kind)).toContain("dropped");
+});
+
+test("a job waits for room in the stream's queue beyond the server's send timeout", async () => {
+  const { nats, url } = await startStream();
+  const ganglia = [
+    await openGanglion(url, { queue: { limit: 1 }, retryMaxMs: 100, retryMinMs: 10 }),
+  ];
+  const { incidents, ...server } = await startServer({}, { ganglia, sendTimeoutMs: 1 });
+  const machine = pageOf(server.url);
+  await machine.transmit(Sale, 0, confirmed);
+  await nats.stop();
+  await expect.poll(() => incidents).toMatchObject([{ kind: "connection-lost" }]);
+  const storing = [1, 2].map((n) => machine.transmit(Sale, n, confirmed));
+  await handled(machine);
+  await nats.restart();
+  await Promise.all(storing);
+  expect(await salesIn(nats)).toEqual([0, 1, 2]);
+});
