@@ -4,9 +4,10 @@ import asyncio
 
 import pytest
 from brewery import A, B
+from pydantic import RootModel
 from support import READ_TOKEN, until
 
-from plexo_connect import AnswerError, NoAnswerError, RefusedError, connect
+from plexo_connect import AnswerError, Neuron, NoAnswerError, Question, RefusedError, connect
 
 
 async def test_the_key_selects_the_responder(client, remote, types):
@@ -27,6 +28,23 @@ async def test_a_failure_reaches_the_requester(client, types):
     assert (caught.value.status, caught.value.data) == (409, {"litres": 0})
     with pytest.raises(AnswerError) as caught:
         await client.ask(types.cool, B)
+    assert caught.value.name == "CodecError"
+
+
+async def test_none_is_a_request_or_reply_without_a_value(client, remote):
+    nothing = RootModel[None]
+    start = Question(Neuron("Start", "dev.void", nothing), Neuron("Started", "dev.void", nothing))
+    await remote.answer(start, lambda _: None).ready()
+    assert await client.ask(start, nothing(None)) == nothing(None)
+    assert await client.ask(start, None) == nothing(None)
+
+
+async def test_a_nullable_reply_needs_its_value(client, remote):
+    reply = Neuron("Limit", "dev.void", RootModel[float | None])
+    limit = Question(Neuron("GetLimit", "dev.void", str), reply)
+    await remote.answer(limit, lambda _: None).ready()
+    with pytest.raises(AnswerError) as caught:
+        await client.ask(limit, "A")
     assert caught.value.name == "CodecError"
 
 
