@@ -12,7 +12,7 @@ export interface Shell {
     readonly columns?: number;
     readonly rows?: number;
   };
-  readonly stderr: Writable;
+  readonly stderr: Writable & { readonly isTTY?: boolean };
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Aborts when the user or the system wants the command to end; the reason is an `Interruption`. */
   readonly interruption: AbortSignal;

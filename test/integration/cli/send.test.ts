@@ -1,10 +1,12 @@
 import { Buffer } from "node:buffer";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Ganglion } from "plexo";
+import { type Ganglion, Neuron, Plexus } from "plexo";
+import { jsonCodec } from "plexo/json";
 import { PairGanglion } from "plexo/pair";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { TestShell } from "../../support/cli/shell.ts";
 import { freePort } from "../../support/free-port.ts";
+import { paceClock } from "../../support/paced-clock.ts";
 import { makeDeafPeer } from "./deaf-peer.ts";
 
 const open: Ganglion[] = [];
@@ -71,6 +73,28 @@ describe("plexo send", () => {
     shell.stdin.isTTY = true;
     expect(await shell.run("send", "--via", url, topic, ...messages)).toEqual(done);
     expect(got).toEqual(sent.map((payload) => `${topic} ${payload}`));
+  });
+
+  test.each([
+    { keep: true, isTTY: true, flags: [], warns: true },
+    { keep: "id", isTTY: true, flags: [], warns: true },
+    { keep: true, isTTY: false, flags: [], warns: false },
+    { keep: true, isTTY: true, flags: ["--quiet"], warns: false },
+    { keep: undefined, isTTY: true, flags: [], warns: false },
+  ])("warns in a terminal that a kept value turns stale: %j", async (row) => {
+    const Stop = new Neuron("Stop", "a", jsonCodec(), { keep: row.keep });
+    const url = `pair://127.0.0.1:${await freePort()}`;
+    const drive = await Plexus.open(`${url}?bind`);
+    open.push(drive);
+    const got: unknown[] = [];
+    drive.react(Stop, (value) => void got.push(value));
+    const shell = new TestShell();
+    Object.assign(shell.stderr, { isTTY: row.isTTY });
+    paceClock();
+    const outcome = await shell.run("send", Stop.name, '{"id":1}', "--via", url, ...row.flags);
+    const stderr = row.warns ? expect.stringMatching(/^plexo: warning: .* turns stale .*\n$/) : "";
+    expect(outcome).toEqual({ ...done, stderr });
+    await expect.poll(() => got).toEqual([{ id: 1 }]);
   });
 
   test("sends no argument if one of them is wrong", async () => {
