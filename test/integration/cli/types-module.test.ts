@@ -2,7 +2,11 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { toStandardJsonSchema } from "@valibot/to-json-schema";
 import { transform } from "esbuild";
+import { Neuron, stringCodec } from "plexo";
+import { jsonCodec } from "plexo/json";
+import * as v from "valibot";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { TestShell } from "../../support/cli/shell.ts";
 import { Pour, Temperature } from "../http/site.ts";
@@ -39,6 +43,21 @@ test.each([
   [["bridge", "ws://127.0.0.1:0?bind", "ws://localhost:0?bind"], 2, "for an HTTP gateway"],
 ])("%j fails", async (args, exitCode, text) => {
   expect(await run(...args)).toMatchObject({ exitCode, stderr: expect.stringContaining(text) });
+});
+
+test("types names the remedy for a validator without a JSON Schema, and the remedy works", async () => {
+  vi.stubGlobal("valibotTypes", {
+    Bare: new Neuron("Bare", "dev", jsonCodec(v.number())),
+    Text: new Neuron("Text", "dev", stringCodec),
+    Wrapped: new Neuron("Wrapped", "dev", jsonCodec(toStandardJsonSchema(v.number()))),
+  });
+  const source = "export const types = globalThis.valibotTypes;";
+  const { stdout, stderr } = await typesOf(source, "json-schema", "valibot.mjs");
+  expect(stderr.trimEnd().split("\n")).toEqual([
+    expect.stringMatching(/dev.Bare.json .*toStandardJsonSchema.*zod\/mini/),
+    expect.stringMatching(/dev.Text.* needs the codec json with a schema$/),
+  ]);
+  expect(JSON.parse(stdout)["x-plexo-types"]).toMatchObject([{ topic: "dev.Wrapped.json" }]);
 });
 
 const property = { type: "string", unit: "°C", description: "süß 🍺", pattern: "^\\\\é[🍺-🍻]$" };
