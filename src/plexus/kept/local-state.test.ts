@@ -3,6 +3,7 @@ import { openPlexus } from "../../../test/support/joined.ts";
 import { jsonCodec } from "../../codec/json.ts";
 import { Namespace } from "../../core/namespace.ts";
 import { Neuron } from "../../core/neuron.ts";
+import { turn } from "../../testing/until.ts";
 
 const home = new Namespace("dev.home");
 const Door = new Neuron("Door", home, jsonCodec(), { keep: ({ name }) => name });
@@ -104,4 +105,27 @@ test("a new state reports that a value which it has shown is withdrawn", async (
   hall.withdraw(Door, "front");
   await doors.ready;
   expect(changes).toEqual([["front", true]]);
+});
+
+test("changes that a listener makes are reported once, and so are later ones", async () => {
+  const hall = openPlexus();
+  const doors = hall.state(Door);
+  await doors.ready;
+  const changes = [];
+  doors.on("change", ({ key, value }) => {
+    changes.push([key, value.isOpen]);
+    if (key !== "front" || !value.isOpen) return;
+    void hall.transmit(Door, { name: "back", isOpen: true });
+    void hall.transmit(Door, { name: "front", isOpen: false });
+  });
+  const expected = [
+    ["front", true],
+    ["back", true],
+    ["front", false],
+  ];
+  for (let round = 0; round < 2; round += 1) {
+    await hall.transmit(Door, front);
+    await turn();
+    expect(changes.splice(0)).toEqual(expected);
+  }
 });

@@ -352,3 +352,21 @@ test("the copy of an older value does not take the age of its writer's later val
   put("writer", 3, 21, 20_999.5, "writer.1");
   expect(view.current("a")).toMatchObject({ value: 21, isStale: false });
 });
+
+test("after thousands of updates, a sender's values are found by their last numbers only", () => {
+  const view = viewOf();
+  view.put(arrival("x", 0, { key: "quiet" }));
+  for (let sequence = 1; sequence <= 2_000; sequence += 1) {
+    view.put(arrival("x", sequence));
+    expect([...view.values()].map(({ value }) => value)).toEqual(["x0", `x${sequence}`]);
+  }
+  expect([1_999, 2_000, 0].map((each) => view.withdraw("x", each))).toEqual([false, true, true]);
+});
+
+test("removing a sender with thousands of values removes them all", () => {
+  const view = viewOf(3_000);
+  for (let sequence = 0; sequence < 3_000; sequence += 1)
+    view.put(arrival("x", sequence, { key: `key ${sequence}` }));
+  view.prune("x", [7], 3_000);
+  expect([[...view.keys], view.valuesOf("x").length]).toEqual([["key 7"], 1]);
+});
