@@ -131,6 +131,16 @@ describe("G5: a stream follows the one it continues", () => {
     expect(got).toEqual(["gap", "b1", "gap", "c1"]);
     expect([streams.deadlineMs, streams.streamCount(sender)]).toEqual([undefined, 0]);
   });
+
+  test("a sender does not inherit the streams of another, or its own forgotten ones", () => {
+    const { got, streams } = receiver();
+    streams.begin(sender, b, a, 0);
+    streams.arrive(8n, b, "other");
+    streams.arrive(sender, b, "b1");
+    streams.forget(sender);
+    streams.arrive(sender, a, "a1");
+    expect(got).toEqual(["other", "gap", "b1", "a1"]);
+  });
 });
 
 test("G5: with any order of arrival of several streams, all messages are delivered once and in order", () => {
