@@ -1,18 +1,23 @@
 /**
  * `npm run bench -- multicast`: the multicast transport on the loopback interface of Linux.
  * Measures its throughput compared with pub/sub over TCP, its traffic at rest, the cost of idle
- * programs, and the time until many types are ready. With `--quick` the runs are short, and their
- * results are not saved. `throughput`, `rest`, `quiet` or `ready` runs only that part.
+ * programs, and the time until many types are ready. `bytes` counts the bytes of a message between
+ * network namespaces, beside a mesh and NATS; it needs root, and `--publish` replaces its table in
+ * bench/RESULTS.md. With `--quick` the runs are short, and their results are not saved. `throughput`,
+ * `bytes`, `rest`, `quiet` or `ready` runs only that part.
  */
 import process from "node:process";
 import { machine } from "./machine.ts";
 import { atRestSections } from "./multicast/at-rest.ts";
+import { bytesSections } from "./multicast/bytes.ts";
 import { readinessSection } from "./multicast/readiness.ts";
+import { bytesTable } from "./multicast/table.ts";
 import { quietSections } from "./multicast-quiet/quiet.ts";
 import { multicastEntrants } from "./pubsub/entrants.ts";
 import { runJob } from "./pubsub/run-job.ts";
 import type { Section } from "./report.ts";
-import { tell } from "./results-file.ts";
+import { ResultReader } from "./results/reader.ts";
+import { publishTable, savedResults, tell } from "./results-file.ts";
 import { throughput } from "./wire/throughput.ts";
 
 const isQuick = process.argv.includes("--quick");
@@ -21,6 +26,11 @@ const made = `Made by \`npm run bench -- multicast\` on ${machine}.`;
 
 const parts: Readonly<Record<string, () => Promise<readonly Section[]>>> = {
   throughput: throughputSections,
+  bytes: async () => {
+    if (process.getuid?.() === 0) return await bytesSections(made, isQuick ? 1 : 3);
+    console.log("Left out: bytes, which needs root.");
+    return [];
+  },
   rest: () =>
     // After a message, the last additional sign of life comes after 24.8 s; from then on there is one
     // in 30 s.
@@ -39,6 +49,8 @@ const named = Object.keys(parts).filter((name) => process.argv.includes(name));
 for (const [name, sections] of Object.entries(parts)) {
   if (named.length === 0 || named.includes(name)) await tell(await sections(), { keeps: !isQuick });
 }
+if (process.argv.includes("--publish"))
+  await publishTable("multicast-bytes", bytesTable(new ResultReader(await savedResults())));
 
 async function throughputSections(): Promise<readonly Section[]> {
   const sections: Section[] = [];

@@ -31,7 +31,7 @@ const runs = [
   "history",
   "year",
   "catch-up",
-  "multicast throughput ready quiet",
+  "multicast throughput bytes ready quiet",
   "mesh",
   "http",
   "epgm --fast",

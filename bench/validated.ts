@@ -1,7 +1,8 @@
 /**
  * `npm run bench -- validated`: the CPU time of a message that zod validates, on each transport:
- * plain and kept. With `--quick` the runs are short, and their results are
- * not saved. `--publish` replaces the table in bench/RESULTS.md.
+ * plain and kept. On Linux, a second table compares kept values with NATS's key-value store. With
+ * `--quick` the runs are short, and their results are not saved. `--publish` replaces the tables in
+ * bench/RESULTS.md.
  */
 import { execFile } from "node:child_process";
 import process from "node:process";
@@ -16,7 +17,8 @@ import type { Section } from "./report.ts";
 import { ResultReader } from "./results/reader.ts";
 import { publishTable, savedResults, tell } from "./results-file.ts";
 import { type Job, kinds, type Measurement } from "./validated/job.ts";
-import { titleOf, validatedTable } from "./validated/table.ts";
+import { keyValueResults } from "./validated/key-value.ts";
+import { keyValueTable, titleOf, validatedTable } from "./validated/table.ts";
 
 const isQuick = process.argv.includes("--quick");
 await using server = await NatsServer.start((await setUpNatsServer()).file);
@@ -67,5 +69,11 @@ const sections = kinds.map(
   }),
 );
 await tell(sections, { keeps: !isQuick });
-if (process.argv.includes("--publish"))
-  await publishTable("validated", validatedTable(new ResultReader(await savedResults())));
+const isLinux = process.platform === "linux";
+if (isLinux)
+  await tell(await keyValueResults(isQuick ? 1 : 7, isQuick ? 0.05 : 1), { keeps: !isQuick });
+if (process.argv.includes("--publish")) {
+  const read = new ResultReader(await savedResults());
+  await publishTable("validated", validatedTable(read));
+  if (isLinux) await publishTable("key-value", keyValueTable(read));
+}

@@ -36,7 +36,7 @@ const others = {
   workers: { about: "a JetStream worker that publishes a result for each job, beside nats.js" },
   fleet: { about: "what nats-server delivers to 10, 100 and 1,000 programs, beside nats.js" },
   mqtt: { about: "mosquitto with plexo and with MQTT.js alone" },
-  validated: { about: "a kept, validated message on each transport, beside nats.js and MQTT.js" },
+  validated: { about: "kept, validated messages beside nats.js, MQTT.js and NATS key-value" },
   websocket: {
     about: "a page in Chromium and up to 10,000 clients, beside Socket.IO and bare ws",
     needsRivals: true,
@@ -60,7 +60,7 @@ const others = {
     command: ["--expose-gc", "build/bench/catch-up.js"],
   },
   epgm: { about: "reliable multicast beside libzmq's, between network namespaces (Linux, root)" },
-  multicast: { about: "multicast beside TCP pub/sub, idle traffic and time until ready (Linux)" },
+  multicast: { about: "multicast's rate, bytes on the network, idle traffic and start (Linux)" },
   mesh: { about: "the CPU time of the mesh beside pub/sub, multicast, Zenoh and bare sockets" },
   http: { about: "publishing through the HTTP gateway, beside a bare node:http server" },
   kept: { about: "kept values beside MQTT's retained messages and a NATS bucket (Linux)" },
@@ -87,7 +87,7 @@ ${linesOf(others)}
 
 Options:
   --quick         short runs, not saved in .cache/bench/ (all but agreement-cost and results)
-  --publish       quickstart, workers, validated, websocket, devices, kept-types, settings, python-client, console, record, history, year, catch-up, mesh: replace their tables in bench/RESULTS.md
+  --publish       quickstart, workers, validated, websocket, devices, kept-types, settings, python-client, console, record, history, year, catch-up, multicast bytes, mesh: replace their tables in bench/RESULTS.md
   --minutes N     console: how long the load lasts (default: 1)
   --seconds N     record: how long the recording lasts (default: 40)
   --folder DIR    year: keep the generated log there, and use it again

@@ -9,17 +9,17 @@ import { rivals, type Send } from "./rivals.ts";
 
 const tanks = Array.from({ length: 1_000 }, (_, index) => `tank${index}`);
 // "as": the benchmark passes a job.
-const { library, role, port } = JSON.parse(process.argv[2] ?? "") as Job;
+const { library, role, url, subscriberCount } = JSON.parse(process.argv[2] ?? "") as Job;
 let sentCount = 0;
 let arrivedCount = 0;
 let expectedCount = 0;
 
 process.on("disconnect", () => process.exit(0));
 if (role === "publisher") {
-  const send = await rivals[library].publisher(port);
+  const send = await rivals[library].publisher(url, subscriberCount);
   process.on("message", (load: Load) => void publish(send, load).then(reply));
 } else {
-  await rivals[library].subscriber(port, ({ celsius }) => {
+  await rivals[library].subscriber(url, ({ celsius }) => {
     // Each reading has its number, because a state with a backlog reports only the last change of a key.
     if (celsius < arrivedCount) return;
     arrivedCount = Math.floor(celsius);

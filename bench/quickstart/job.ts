@@ -1,17 +1,17 @@
-export const libraries = [
-  "plexo",
-  "plexo, kept",
-  "plexo, kept, with a state",
-  "nats.js",
-  "bare node:net",
-] as const;
-export type Library = (typeof libraries)[number];
+export type Library =
+  | "plexo"
+  | "plexo, kept"
+  | "plexo, kept, with a state"
+  | "nats.js"
+  | "NATS key-value"
+  | "bare node:net";
 
 export interface Job {
   readonly library: Library;
   readonly role: "publisher" | "subscriber";
-  /** That of nats-server or of the bare subscriber. A mesh has it in its name. */
-  readonly port: number;
+  /** plexo's URL, or that of nats-server or of the bare subscriber. */
+  readonly url: string;
+  readonly subscriberCount: number;
 }
 
 /** One round. The publisher pauses after each burst. */

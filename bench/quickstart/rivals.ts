@@ -12,8 +12,8 @@ type Reading = z.infer<typeof schema>;
 export type Send = (reading: Reading) => unknown;
 
 interface Rival {
-  publisher(port: number): Promise<Send>;
-  subscriber(port: number, arrived: (reading: Reading) => void): Promise<unknown>;
+  publisher(url: string, subscriberCount: number): Promise<Send>;
+  subscriber(url: string, arrived: (reading: Reading) => void): Promise<unknown>;
 }
 
 const plain = new Neuron("Temperature", "dev.brewery", jsonCodec(schema));
@@ -24,29 +24,47 @@ export const rivals: Readonly<Record<Library, Rival>> = {
   "plexo, kept": plexo(kept),
   "plexo, kept, with a state": {
     ...plexo(kept),
-    async subscriber(port, arrived) {
-      const state = (await openMesh(port)).state(kept);
+    async subscriber(url, arrived) {
+      const state = (await Plexus.open(url)).state(kept);
       state.on("change", ({ value }) => value && arrived(value));
       await state.ready;
     },
   },
   "nats.js": {
-    async publisher(port) {
-      const connection = await connectNats(port);
+    async publisher(url) {
+      const connection = await connectNats(url);
       return (reading) => connection.publish(plain.name, encode(reading));
     },
-    async subscriber(port, arrived) {
-      const connection = await connectNats(port);
+    async subscriber(url, arrived) {
+      const connection = await connectNats(url);
       connection.subscribe(plain.name, {
         callback: (_error, message) => arrived(decode(message.string())),
       });
       await connection.flush();
     },
   },
+  // The publisher waits only for the last confirmation of a burst.
+  "NATS key-value": {
+    async publisher(url) {
+      const bucket = await openBucket(url);
+      return (reading) => bucket.put(reading.tank, encode(reading));
+    },
+    async subscriber(url, arrived) {
+      const entries = await (await openBucket(url)).watch();
+      const state = new Map<string, Reading>();
+      void (async () => {
+        for await (const entry of entries) {
+          const reading = decode(entry.string());
+          state.set(entry.key, reading);
+          arrived(reading);
+        }
+      })();
+    },
+  },
   // A line for each message, and one write for each event-loop tick.
   "bare node:net": {
-    async publisher(port) {
-      const socket = await connectBare(port);
+    async publisher(url) {
+      const socket = await connectBare(portOf(url));
       let lines = "";
       const flush = (): void => {
         socket.write(lines);
@@ -57,8 +75,8 @@ export const rivals: Readonly<Record<Library, Rival>> = {
         lines += `${encode(reading)}\n`;
       };
     },
-    subscriber: (port, arrived) =>
-      listenBare(port, (socket) => {
+    subscriber: (url, arrived) =>
+      listenBare(portOf(url), (socket) => {
         let rest = "";
         socket.setEncoding("utf8").on("data", (text: string) => {
           const lines = (rest + text).split("\n");
@@ -71,22 +89,28 @@ export const rivals: Readonly<Record<Library, Rival>> = {
 
 function plexo(neuron: Neuron<Reading>): Rival {
   return {
-    async publisher(port) {
-      const plexus = await openMesh(port);
-      await plexus.ready(neuron);
+    async publisher(url, receivers) {
+      const plexus = await Plexus.open(url);
+      await plexus.ready(neuron, { receivers });
       return (reading) => plexus.transmit(neuron, reading);
     },
-    subscriber: async (port, arrived) => (await openMesh(port)).react(neuron, arrived).ready,
+    subscriber: async (url, arrived) => (await Plexus.open(url)).react(neuron, arrived).ready,
   };
 }
 
-function openMesh(port: number): Promise<Plexus> {
-  return Plexus.open(`mesh://bench${port}?interface=127.0.0.1&port=0`);
+function portOf(url: string): number {
+  return Number(new URL(url).port);
 }
 
-async function connectNats(port: number) {
+/** Like a kept type, the bucket has the last value of each key, in memory. */
+async function openBucket(url: string) {
+  const { Kvm } = await import("@nats-io/kv");
+  return await new Kvm(await connectNats(url)).create("tanks", { history: 1, storage: "memory" });
+}
+
+async function connectNats(url: string) {
   const { connect } = await import("@nats-io/transport-node");
-  return await connect({ servers: `127.0.0.1:${port}` });
+  return await connect({ servers: url });
 }
 
 function encode(reading: Reading): string {

@@ -7,12 +7,13 @@ import { historyTitle } from "../history/table.ts";
 import { keptTypesTitle } from "../kept-types/measure.ts";
 import { machine } from "../machine.ts";
 import { meshTables } from "../mesh/table.ts";
+import { bytesTable } from "../multicast/table.ts";
 import { pythonClientTitle } from "../python-client/table.ts";
 import { quickstartTable, quickstartTitles } from "../quickstart/table.ts";
 import { recordTitle } from "../record/table.ts";
 import type { Result } from "../results-file.ts";
 import { settingsTitle } from "../settings/measure.ts";
-import { validatedTable } from "../validated/table.ts";
+import { keyValueTable, validatedTable } from "../validated/table.ts";
 import { npmVersion } from "../versions.ts";
 import { clientsTable, webSocketTable } from "../websocket/table.ts";
 import { workersTable } from "../workers/table.ts";
@@ -120,6 +121,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       "QoS 1": "MQTT, one way, 64 B, QoS 1",
     }),
     validated: validatedTable(read),
+    "key-value": keyValueTable(read),
     clients: clientsTable(read),
     devices: read.text(devicesTitle),
     "kept-types": read.text(keptTypesTitle),
@@ -140,6 +142,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       "1 kB, 1 receiver": "Multicast, 1 receiver, 1024 B",
       "1 kB, 3 receivers": "Multicast, 3 receivers, 1024 B",
     }),
+    "multicast-bytes": bytesTable(read),
     mesh: meshTables(read),
     http: read.text("HTTP gateway"),
     ready: read.matrix("types", { ms: "Multicast, until types are ready" }),
