@@ -1,4 +1,5 @@
 /** Names the slow subscriber that delays a type, which may be slow on another topic. */
+import { isMulticastDelay, slowLinkRemedy } from "./delay-findings.ts";
 import type { Finding } from "./finding.ts";
 import { transportsBetween } from "./paths.ts";
 import { ageOf, countOf, isRecent, type TopicSnapshot } from "./topic-snapshot.ts";
@@ -15,13 +16,14 @@ export function slowSubscriberFindings(snapshot: TopicSnapshot): readonly Findin
       const { what, node, peerNode = "", remote, message } = trouble;
       const isOnPath = from.includes(node) || topic === snapshot.topic;
       if (what !== "slow-subscriber" || !isOnPath || !isRecent(trouble)) return [];
+      if (isMulticastDelay(trouble)) return [];
       const subscriber = nodes.get(peerNode)?.name ?? `The subscriber at ${remote}`;
       return {
         cause: "queue",
         state: "note",
         text: `${subscriber} has not kept up with ${topic} from ${snapshot.name(node)}`,
         evidence: `${message} (${ageText(ageOf(trouble))})`,
-        remedy: "send less, or make the subscriber or its network faster",
+        remedy: slowLinkRemedy,
       } satisfies Finding;
     }),
   );

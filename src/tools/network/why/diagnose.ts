@@ -1,6 +1,7 @@
 /** Watches a type until its samples show whether it arrives, and explains the result. */
 import { systemClock } from "../../../io/clock.ts";
 import type { Network } from "../network.ts";
+import { mayFallBehind } from "./delay-findings.ts";
 import { type ExplainOptions, explain, type Finding } from "./explain.ts";
 import { busyMsMin, isWorking } from "./listener-findings.ts";
 import { requestTopicOf } from "./request-findings.ts";
@@ -54,6 +55,7 @@ function neededMs(findings: readonly Finding[], snapshot: TopicSnapshot): number
     ({ cause, state }) => (cause === "connection" || cause === "queue") && state === "unseen",
   );
   if (isSending && mayArrive) return watchMsMax;
+  if (mayFallBehind(snapshot)) return watchMs;
   const isClear = to.every(
     (node) => isWorking(node, snapshot) && snapshot.traffic(node).stallMs < busyMsMin,
   );

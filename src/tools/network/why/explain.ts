@@ -3,6 +3,7 @@ import { checkTopic } from "../../../core/topic.ts";
 import type { Network } from "../network.ts";
 import { findingsAt } from "./arrival-findings.ts";
 import { slowSubscriberFindings } from "./backpressure-findings.ts";
+import { delayFindings } from "./delay-findings.ts";
 import type { Finding, FindingCause, Obstacles } from "./finding.ts";
 import { findingsOfReaders } from "./follower-findings.ts";
 import { missingSideFindings } from "./missing-side-findings.ts";
@@ -39,7 +40,11 @@ export function explain(
 ): readonly Finding[] {
   checkTopic(topic);
   const snapshot = new TopicSnapshot(network, requestTopicOf(network, topic) ?? topic);
-  const findings = [...findingsOf(snapshot, obstacles), ...slowSubscriberFindings(snapshot)];
+  const findings = [
+    ...findingsOf(snapshot, obstacles),
+    ...slowSubscriberFindings(snapshot),
+    ...delayFindings(snapshot),
+  ];
   // Several pairs of programs may have the same trouble.
   const distinct = new Map(findings.map((each) => [each.text, each]));
   return [...distinct.values()].toSorted(

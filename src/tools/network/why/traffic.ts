@@ -17,6 +17,16 @@ export interface Timing extends Omit<PaceDescription, "lastMs"> {
   readonly isOverdue: boolean;
 }
 
+/** How fast a counter has grown between its samples. */
+export interface Rates {
+  readonly count: number;
+  readonly spanMs: number;
+  /** Per second. */
+  readonly mean: number;
+  /** Per second, in the slower half of the samples; 0 if there are too few. */
+  readonly sustained: number;
+}
+
 type Count = (value: TypeDescription) => number | undefined;
 
 export class Traffic {
@@ -54,6 +64,25 @@ export class Traffic {
   /** By how much a count has grown between the first and the last sample. */
   growth(count: Count): number {
     return (count(this.latest) ?? 0) - (count(this.#samples[0].value) ?? 0);
+  }
+
+  /** @returns Undefined until there are two samples with counters. */
+  rates(count: Count): Rates | undefined {
+    const samples = this.#samples.filter(({ atMs, value }) => {
+      return atMs >= this.startMs && count(value) !== undefined;
+    });
+    const [first, middle, last] = [samples[0], samples[samples.length >> 1], samples.at(-1)];
+    if (!first || !middle || !last || first.atMs === last.atMs) return undefined;
+    const growth = (from: typeof first, to: typeof first): number =>
+      (count(to.value) ?? 0) - (count(from.value) ?? 0);
+    const perSecond = (from: typeof first, to: typeof first): number =>
+      from.atMs === to.atMs ? 0 : (1_000 * growth(from, to)) / (to.atMs - from.atMs);
+    return {
+      count: growth(first, last),
+      spanMs: last.atMs - first.atMs,
+      mean: perSecond(first, last),
+      sustained: Math.min(perSecond(first, middle), perSecond(middle, last)),
+    };
   }
 
   /** How many messages it reported as sent between two times of this program's clock. */
