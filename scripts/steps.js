@@ -220,6 +220,8 @@ const releaseStages = [
     interfaces:
       "a multicast node returns to its peers after an outage, and awaits a named interface",
     mesh: "`mesh://` works behind firewalls and NAT, across VLANs and VPNs, and on Wi-Fi",
+    "slow-link":
+      "a robot's incident leads to the guide's recipe, with which a stop passes images on a slow link",
     windows: "transports, a store, the log and Python's private server work under Wine",
   }).map(([name, proves]) => ({
     name,

@@ -44,7 +44,9 @@ import { withIdleTimeout } from "./wire/idle-timeout.ts";
 import type { WireLink } from "./wire/link.ts";
 import { NumberedSynapses } from "./wire/numbered-synapses.ts";
 import { Outbox } from "./wire/outbox.ts";
+import { QueueGrowth } from "./wire/queue-growth.ts";
 import { RepeatedFailureFilter } from "./wire/repeated-failure-filter.ts";
+import { growingQueueIncident, stallMsDefault } from "./wire/slow-subscribers.ts";
 import { SocketGanglion } from "./wire/socket-ganglion.ts";
 import { UndeliveredFrames } from "./wire/undelivered-frames.ts";
 
@@ -110,6 +112,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.#connectionOptions = this.connectionOptions("PAIR", options, more);
     const { queue, queueBytesMax = queueBytesMaxDefault } = options;
     this.#outbox = new Outbox(`send queue of ${this.name}`, queue, queueBytesMax);
+    this.#outbox.growth = new QueueGrowth(stallMsDefault, () => this.#reportGrowth());
     const owner: PeerSlotOwner = {
       activated: (link) => this.#connected(link),
       vacated: () => this.#disconnected(),
@@ -191,6 +194,13 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     // Do not block the sender: a peer that connects later gets the kept values anyway.
     this.#outbox.offer(synapse, impulse, noWait)?.catch(() => {});
     return undefined;
+  }
+
+  #reportGrowth(): void {
+    const link = this.#consumer;
+    const incident = link && growingQueueIncident(this.#outbox, link);
+    if (incident !== undefined)
+      this.incidents.dispatch({ ...incident, ganglion: this.name }, false);
   }
 
   protected override checkSize(synapse: PairSynapse, byteCount: number): void {

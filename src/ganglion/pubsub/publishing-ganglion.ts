@@ -7,7 +7,8 @@ import type { TopicPattern } from "../../core/topic.ts";
 import { checkCount } from "../../util/checks/ranges.ts";
 import { UsageError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
-import { SlowSubscribers } from "../wire/slow-subscribers.ts";
+import { QueueGrowth } from "../wire/queue-growth.ts";
+import { growingQueueIncident, SlowSubscribers, stallMsDefault } from "../wire/slow-subscribers.ts";
 import { SocketGanglion } from "../wire/socket-ganglion.ts";
 import type { PubSubOptions } from "./options.ts";
 import { Publisher } from "./publisher.ts";
@@ -54,6 +55,8 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
         failed: (cause, place) => this.listenerFailed(cause, place),
         controlReceived: (message, link) => this.talked(message, link),
         lost: (link, heldCount) => this.countLost(link, heldCount),
+        growthOf: (subscriber) =>
+          new QueueGrowth(stallMs ?? stallMsDefault, () => this.#reportGrowth(subscriber)),
       },
     );
     this.#slow = new SlowSubscribers<Subscriber, PubSubSynapse>(
@@ -72,6 +75,12 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
       },
       stallMs,
     );
+  }
+
+  #reportGrowth({ link, outbox }: Subscriber): void {
+    const incident = growingQueueIncident(outbox, link);
+    if (incident !== undefined)
+      this.incidents.dispatch({ ...incident, ganglion: this.name }, false);
   }
 
   #hasOthers(subscriber: Subscriber): boolean {
