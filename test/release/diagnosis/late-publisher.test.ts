@@ -124,7 +124,7 @@ test.for([
 
 test("a receiver that slows the others is named, and stopping it helps", async (context) => {
   const { robot, desk, laptop } = await openHosts(context);
-  // A publisher keeps its rate lowered only while that helps, so the link carries half of it.
+  // Repairs or a lowered rate then leave less than the camera needs.
   await limitLink(laptop, "18mbit");
   const viewer = start(desk, "viewer", multicast);
   const { incidents } = start(robot, "camera", `${multicast}?bitsPerSecond=32000000`, "timer");
