@@ -370,3 +370,15 @@ test("removing a sender with thousands of values removes them all", () => {
   view.prune("x", [7], 3_000);
   expect([[...view.keys], view.valuesOf("x").length]).toEqual([["key 7"], 1]);
 });
+
+test.each([
+  [false, false, "full"],
+  [false, true, "taken"],
+  [true, false, "full"],
+])("a value (stale: %s) is replaced (stale: %s); a further key is then %s", (was, is, result) => {
+  const view = viewOf(1);
+  view.put(arrival("x", 1, { isStale: was }));
+  view.put(arrival("x", 2, { isStale: is }));
+  expect([valuesOf(view), view.current("a").isStale]).toEqual([["x2"], is]);
+  expect(view.put(arrival("y", 1, { key: "b" }))).toBe(result);
+});
