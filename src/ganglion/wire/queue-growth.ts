@@ -43,6 +43,7 @@ export class QueueGrowth {
     this.#peakCount += 1;
     // A connection takes megabytes at a time, so a burst that drains still grows a little in between.
     this.#isReported = this.#peakCount >= checksMin && depth >= 2 * this.#firstDepth;
-    if (this.#isReported) this.#report();
+    // An incident's listener may transmit or close, and other subscribers still lack this message.
+    if (this.#isReported) queueMicrotask(this.#report);
   }
 }

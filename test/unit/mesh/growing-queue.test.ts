@@ -65,3 +65,27 @@ describe.for(["mesh", "pair", "pubsub"] as const)("over %s", (transport) => {
     expect(incidents).toEqual([]);
   });
 });
+
+test("a message that the incident's listener sends does not overtake the current one", async () => {
+  const open = async () => quietPlexus({ ganglia: [await openGanglion(urls.mesh[0])] });
+  const camera = await open();
+  (await open()).react(Image, () => sleep(100), { queue: { limit: 1, policy: "block" } });
+  await sleep(2_000);
+  // The publisher offers each message to this subscriber after the slow one.
+  const lengths: number[] = [];
+  (await open()).react(Image, ({ length }) => void lengths.push(length));
+  await sleep(2_000);
+  const sentLengths: number[] = [];
+  const send = (bytes: Uint8Array) => {
+    sentLengths.push(bytes.length);
+    return camera.transmit(Image, bytes);
+  };
+  camera.on("incident", ({ kind }) => void (kind === "slow-subscriber" && send(new Uint8Array(1))));
+  for (let sent = 0; sent < 400; sent++) {
+    await send(image);
+    await sleep(30);
+  }
+  await sleep(60_000);
+  expect(sentLengths).toContain(1);
+  expect(lengths).toEqual(sentLengths);
+});
