@@ -1,3 +1,4 @@
+import { runInNewContext } from "node:vm";
 import { describe, expect, test } from "vitest";
 import { startAdapter, startRoutes } from "../../../../test/support/routed.ts";
 import { CommandRefused, Flag, Reading, SetFlag } from "../../discovery/types.ts";
@@ -294,6 +295,32 @@ describe("status requests", () => {
     expect(incidents).toEqual([expect.stringMatching(/has not replied.*"RPC over MQTT"/)]);
     send(`${name}/status/rpc`, reply());
     expect(await after(0)).toEqual([statusRequest(name)]);
+  });
+
+  test("the remedy for a later Shelly under the prefix shellies keeps the others, and ends the incident", async () => {
+    async function runCellar(routes) {
+      const { replay, send, after, values, incidents } = start({ routes, limitMs: 6_000 });
+      for (const prefix of [name, "shellies/ale", "shellies/first"])
+        replay(`${prefix}/online`, "true");
+      for (let second = 0; second < 12; second++) {
+        for (const [topic] of await after(1_000)) {
+          if (topic === "shellies/command") send("shellies/ale/announce", { id: name, gen: 3 });
+          if (topic === "shellies/first/command") send("shellies/first/relay/0/power", "7");
+          if (topic === `${name}/rpc` || topic === "shellies/ale/rpc")
+            send(topic.replace("/rpc", "/status/rpc"), reply());
+        }
+      }
+      const devices = Object.keys(await values()).map((key) => key.split("/")[1]);
+      return { devices: new Set(devices), incidents };
+    }
+    const before = await runCellar([]);
+    expect(before.devices).toEqual(new Set(["first", name]));
+    const [remedy] = /(?<=the routes ).*/.exec(before.incidents.join("\n"));
+    const routes = runInNewContext(remedy, { shellyRoutes });
+    expect(await runCellar([...routes])).toEqual({
+      devices: new Set(["ale", "first", name]),
+      incidents: [],
+    });
   });
 
   test("two failures at the broker end the asking, also after a reconnect", async () => {
