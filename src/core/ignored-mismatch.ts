@@ -15,5 +15,5 @@ export function whyMismatchIsIgnored(neuron: Neuron): string | undefined {
     return "encrypted types are not compared; remove the option, and rename the type when a unit changes";
   // A custom codec may copy the members of another one, and add its own schema.
   if (codec.validator === "with-json-schema" || codec.schema) return undefined;
-  return `its validator exports no JSON Schema, so no units are compared; ${jsonSchemaRemedy}`;
+  return `its validator exports no JSON Schema, so no units are compared; in senders and receivers, ${jsonSchemaRemedy}`;
 }
