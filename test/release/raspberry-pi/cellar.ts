@@ -35,10 +35,15 @@ export class Cellar {
     });
   }
 
-  /** @returns A function that gives the statuses of an alert that the webhook gets from now on. */
-  watchAlert(name: string): () => string[] {
+  /** @returns A function that gives the statuses of an alert that the webhook gets from now on, for one key or for all. */
+  watchAlert(name: string, key?: string): () => string[] {
     const start = this.#linesOf(`${name} `).length;
-    return () => this.#linesOf(`${name} `).slice(start);
+    return () =>
+      this.#linesOf(`${name} `)
+        .slice(start)
+        .map((line) => line.split(" "))
+        .filter(([, alertKey]) => key === undefined || alertKey === key)
+        .map(([status]) => status);
   }
 
   /** The rest of each complete line that begins with `prefix`. */

@@ -21,6 +21,8 @@ export interface Tank {
   drift: number;
   isCooling: boolean;
   hasProbe: boolean;
+  /** The Tasmota's third probe is in this tank, and not in the room. */
+  hasSpareProbe: boolean;
   hasPower: boolean;
   /** The relay ignores commands. */
   isStuck: boolean;
@@ -30,6 +32,7 @@ export type TankName = "A" | "B" | "C";
 export type Tanks = Record<TankName, Tank>;
 
 const tickMs = 500;
+const roomCelsius = 22.5;
 const firmwares = { A: [bootTasmota], B: [bootEspHome, bootISpindel], C: [bootShelly] };
 const names = ["A", "B", "C"] as const;
 const initial: Tank = {
@@ -37,6 +40,7 @@ const initial: Tank = {
   drift: 0,
   isCooling: false,
   hasProbe: true,
+  hasSpareProbe: false,
   hasPower: true,
   isStuck: false,
 };
@@ -50,6 +54,8 @@ function print(): void {
 function wiringOf(tank: Tank): Wiring {
   return {
     readCelsius: () => (tank.hasProbe ? tank.celsius : undefined),
+    readSpareCelsius: () =>
+      Object.values(tanks).find((each) => each.hasSpareProbe)?.celsius ?? roomCelsius,
     isOn: () => tank.isCooling,
     switchTo: (isOn) => {
       if (tank.isStuck || tank.isCooling === isOn) return;
@@ -91,8 +97,9 @@ createInterface(process.stdin).on("line", (line) => {
 
 createServer((request, response) => {
   void json(request).then((body) => {
-    const { alerts } = body as { alerts: { labels: { alertname: string }; status: string }[] };
-    for (const { labels, status } of alerts) console.log(`${labels.alertname} ${status}`);
+    const { alerts } = body as { alerts: { labels: Record<string, string>; status: string }[] };
+    for (const { labels, status } of alerts)
+      console.log(`${labels.alertname} ${status} ${labels.key}`);
     return response.end();
   });
 }).listen(5001, "127.0.0.1");

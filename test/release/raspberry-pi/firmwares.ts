@@ -5,6 +5,7 @@ import { connect, type MqttClient } from "mqtt";
 export interface Wiring {
   /** Undefined while the probe is broken. */
   readonly readCelsius: () => number | undefined;
+  readonly readSpareCelsius: () => number;
   readonly isOn: () => boolean;
   readonly switchTo: (isOn: boolean) => void;
 }
@@ -49,13 +50,13 @@ const onOrOff = (isOn: boolean): string => (isOn ? "ON" : "OFF");
 const rounded = (celsius: number): number => Math.round(celsius * 10) / 10;
 
 /** It numbers the probes that it finds at boot, in the order of their ids. The beer's is the first of three. */
-export function bootTasmota({ readCelsius, isOn, switchTo }: Wiring): Device {
+export function bootTasmota({ readCelsius, readSpareCelsius, isOn, switchTo }: Wiring): Device {
   const presence = { topic: "tele/fridge/LWT", online: "Online", offline: "Offline" };
   const { client, send } = connectDevice(presence);
   const probes = [
     { id: "00000566CC39", read: readCelsius },
     { id: "0000059352D4", read: () => 18.1 },
-    { id: "000005937C90", read: () => 22.5 },
+    { id: "000005937C90", read: readSpareCelsius },
   ].filter(({ read }) => read() !== undefined);
   const sensors = (): object => {
     const members = probes.flatMap(({ id, read }, index): [string, object][] => {
@@ -156,10 +157,10 @@ export function bootShelly({ readCelsius, isOn, switchTo }: Wiring): Device {
 }
 
 /** It has no presence topic, and sends each part of a report on a topic of its own. */
-export function bootISpindel({ readCelsius }: Wiring): Device {
+export function bootISpindel(): Device {
   const { client, send } = connectDevice();
   const measure = (): void => {
-    const temperature = readCelsius() ?? -127;
+    const temperature = 18.6; // It has a thermometer of its own.
     const parts = { tilt: 52.3, temperature, temp_units: "C", battery: 3.9, gravity: 1.048 };
     for (const [name, value] of Object.entries({ ...parts, interval: 600, RSSI: -70 }))
       send(`ispindel/float/${name}`, `${value}`);

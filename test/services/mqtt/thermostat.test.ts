@@ -1,6 +1,6 @@
 /**
  * The thermostat and the server of docs/raspberry-pi.md as real processes: the relay goes off whenever one of them cannot know better.
- * The thermostat that the guide printed in 0.8 keeps working too.
+ * The thermostats that the guide printed in 0.8 and 0.9 keep working too.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -22,18 +22,20 @@ const page = readFileSync("docs/raspberry-pi.md", "utf8");
 const deviceUrl = /^npx plexo serve "(.*?)"/m.exec(page)[1];
 const [thermometer, relay] = ["sensor/cellar/beer", "switch/cellar/chiller"];
 const tankA = { temperature: thermometer, cooling: relay };
-const current = /^```js\n(.*?)^```/ms
-  .exec(page)[1]
-  .replace(/tanks = \{.*?^\}/ms, `tanks = ${JSON.stringify({ A: tankA })}`);
+const current = /^```js\n(.*?)^```/ms.exec(page)[1];
+const thermostatOf09 = readFileSync("test/golden/thermostat-c535acbc.txt", "utf8");
 const [asked, answered] = ["Adjust", "Adjusted"].map(
   (name) => new Neuron(name, new Namespace("dev.brewery"), jsonCodec()),
 );
 
+function withTanks(program: string, tanks: object): string {
+  return program.replace(/tanks = \{.*?^\}/ms, `tanks = ${JSON.stringify(tanks)}`);
+}
+
 /** The thermostat of 0.8, with further tanks. */
 function thermostatOf08(otherTanks: object = { B: { thermometer, relay: "switch/b" } }): string {
-  const tanks = JSON.stringify({ A: { thermometer, relay }, ...otherTanks });
   const program = readFileSync("test/golden/thermostat-034bba3e.txt", "utf8");
-  return program.replace(/tanks = \{.*?^\}/ms, `tanks = ${tanks}`);
+  return withTanks(program, { A: { thermometer, relay }, ...otherTanks });
 }
 
 function soon(read: () => unknown) {
@@ -95,9 +97,12 @@ async function startCellar(program: string, restMs = 0) {
   };
 }
 
-test("the thermostat holds its band, and fails safe", { timeout: 240_000 }, async () => {
+test.for([
+  ["the thermostat holds its band, and fails safe", current],
+  ["the thermostat of 0.9 holds its band, and fails safe", thermostatOf09],
+])("%s", { timeout: 240_000 }, async ([, program]) => {
   const { broker, link, tank, folder, startController, expectRelay, expectHeld } =
-    await startCellar(current);
+    await startCellar(withTanks(program, { A: tankA }));
   const url = deviceUrl.replace("mqtt://127.0.0.1", broker.url).replace("=15m", "=2s");
   const port = await freePort();
   const args = ["serve", url, "--port", `${port}`, "--token-file", "admin.token"];
@@ -144,6 +149,35 @@ test("the thermostat holds its band, and fails safe", { timeout: 240_000 }, asyn
   await bridge.stop("SIGTERM");
   await expectRelay("OFF");
 });
+
+test("the thermostat publishes a tank's problem, and a gravity that turns stale by itself", async () => {
+  const tanks = { A: { ...tankA, gravity: "ispindel/float/gravity" } };
+  const { broker, tank, folder, startController } = await startCellar(withTanks(current, tanks));
+  const url = deviceUrl.replace("mqtt://127.0.0.1", broker.url).replace("=15m", "=2s");
+  start(folder, [resolve("dist/cli/main.js"), "serve", url, "--port", "0"]);
+  startController();
+  const panel = quietPlexus({ ganglia: [await openGanglion(broker.url)] });
+  const [reports, gravities] = ["Tank", "Gravity"].map((name) =>
+    panel.state(new Neuron(name, "dev.brewery", jsonCodec(), { keep: "tank" })),
+  );
+  const report = { temperature: 14, problem: "not cooled: no set-point" };
+  await soon(() => reports.fresh("A")).toMatchObject(report);
+
+  const devices = await connectDevices(broker);
+  const parts = { tilt: 52.3, temperature: 14, temp_units: "C", gravity: 1.04817, RSSI: -70 };
+  const wake = async () => {
+    for (const [name, value] of Object.entries(parts))
+      await devices.send(`ispindel/float/${name}`, `${value}`);
+    return gravities.fresh("A");
+  };
+  await soon(wake).toEqual({ tank: "A", gravity: 1.04817 });
+  await soon(() => gravities.fresh("A")).toBeUndefined();
+  expect(gravities.get("A")).toEqual({ tank: "A", gravity: 1.04817 });
+  await soon(() => reports.fresh("A")).toMatchObject(report);
+
+  tank.celsius = 85;
+  await soon(() => reports.fresh("A")).toMatchObject({ temperature: null });
+}, 120_000);
 
 test("the thermostat of 0.8 cools with Tasmota and Shelly devices, and names a missing thermometer", async () => {
   const tanks = {
