@@ -1,3 +1,5 @@
+// oxlint-disable-next-line import/no-unassigned-import -- It must run before uPlot loads.
+import "./language/repair.ts";
 import { render } from "preact";
 import { App } from "./app.tsx";
 import { startPolling } from "./client.ts";
