@@ -15,6 +15,9 @@ interface Props {
   readonly isSelected: boolean;
 }
 
+/** A longer label of a key takes the room of its sparkline. */
+const shortLabelMax = 24;
+
 export function TreeRow({ row, index, top, summary, isActive, isSelected }: Props): VNode {
   const common = {
     id: `row-${index}`,
@@ -42,17 +45,23 @@ export function TreeRow({ row, index, top, summary, isActive, isSelected }: Prop
   const isStale = current?.tone === "stale";
   const match = key === undefined ? type.match : undefined;
   const tint = isStale ? "--faint" : key === undefined ? "--soft" : tintOf(row.position);
-  const hasSpark = match === undefined && current?.spark?.some((value) => value !== null);
+  const label = current?.name ?? key ?? type.name;
+  const isLongKey = key !== undefined && label.length > shortLabelMax;
+  const showsEnd = isLongKey || label === key;
+  const hasSpark =
+    !isLongKey && match === undefined && current?.spark?.some((value) => value !== null);
   return (
     <div
       {...common}
-      class={`type ${key === undefined ? "" : "is-key"} ${hasSpark ? "has-spark" : ""}`}
+      class={`type ${key === undefined ? "" : "is-key"} ${hasSpark ? "has-spark" : ""} ${isLongKey ? "is-long" : ""}`}
       data-tone={current?.tone}
       draggable
       onDragStart={(event) => startDrag(event, { topic: type.topic, key })}
     >
       <span class="row" title={key ?? type.topic}>
-        <span class="clip name">{current?.name ?? key ?? type.name}</span>
+        <span class={`clip name ${showsEnd ? "shows-end" : ""}`}>
+          <bdi>{label}</bdi>
+        </span>
         {key === undefined && <Marks type={type} />}
         {current?.tone === "problem" && <Icon name="wrong" />}
       </span>
