@@ -78,8 +78,9 @@ export function CopyButton({ text, label = "Copy", class: look = "button" }: Cop
       await navigator.clipboard.writeText(text);
       setOutcome("Copied");
     } catch {
-      // Plain HTTP beyond loopback has no clipboard.
-      prompt("Copy this text:", text);
+      // Plain HTTP beyond loopback has no clipboard API.
+      if (copyBySelection(text)) setOutcome("Copied");
+      else prompt("Copy this text:", text);
     }
   };
   return (
@@ -87,6 +88,26 @@ export function CopyButton({ text, label = "Copy", class: look = "button" }: Cop
       {outcome ?? label}
     </button>
   );
+}
+
+/** Returns false if the browser refuses. */
+function copyBySelection(text: string): boolean {
+  const focused = document.activeElement;
+  const field = document.createElement("textarea");
+  // A read-only field opens no on-screen keyboard.
+  Object.assign(field, {
+    value: text,
+    readOnly: true,
+    style: "position: fixed; top: 0; opacity: 0",
+  });
+  document.body.append(field);
+  field.focus({ preventScroll: true });
+  field.setSelectionRange(0, text.length);
+  // oxlint-disable-next-line typescript/no-deprecated -- Nothing else copies on plain HTTP.
+  const isCopied = document.execCommand("copy");
+  field.remove();
+  if (focused instanceof HTMLElement) focused.focus({ preventScroll: true });
+  return isCopied;
 }
 
 interface EmptyProps {

@@ -12,6 +12,7 @@ import { comparedText, view } from "../view.ts";
 import { Card } from "./card.tsx";
 import { RemoveDialog } from "./remove-dialog.tsx";
 import { onlyProblems, problemCardCount } from "./state.ts";
+import { usePlotSide } from "./use-plot-side.ts";
 
 const [cardsStep, cardsMax] = [24, 480];
 /** Fewer cards need no search. */
@@ -45,46 +46,51 @@ export function OverviewPage(): VNode {
     if (isRemoved || !document.activeElement?.closest(".tiles"))
       main.current?.focus({ preventScroll: true });
   };
+  const scroller = useRef<HTMLDivElement>(null);
+  const hasPlot = overview !== undefined && selected.length > 0;
+  const noteTick = usePlotSide(scroller, hasPlot);
   return (
     <main ref={main} class="overview" tabIndex={-1}>
       <h1 class="unseen">Overview</h1>
-      {hasSearch && (
-        <label class="box row overview-search">
-          <Icon name="find" class="faint" />
-          <input
-            type="search"
-            aria-label="Find a device or value"
-            placeholder="Find a device or value"
-            value={search}
-            onInput={(event) => (view.filter.value = event.currentTarget.value)}
-          />
-        </label>
-      )}
-      {overview && foundCount === 0 && (
-        <Empty icon="kept" title={search === "" ? "No current values" : "Nothing matches"}>
-          <p>Devices and kept values appear here. All other messages are under Types.</p>
-        </Empty>
-      )}
-      <div class="tiles">
-        {cards.map((card) => (
-          <Card key={card.id} card={card} onRemove={() => setRemoving(card)} />
-        ))}
+      <div ref={scroller} class="overview-cards" onChangeCapture={noteTick}>
+        {hasSearch && (
+          <label class="box row overview-search">
+            <Icon name="find" class="faint" />
+            <input
+              type="search"
+              aria-label="Find a device or value"
+              placeholder="Find a device or value"
+              value={search}
+              onInput={(event) => (view.filter.value = event.currentTarget.value)}
+            />
+          </label>
+        )}
+        {overview && foundCount === 0 && (
+          <Empty icon="kept" title={search === "" ? "No current values" : "Nothing matches"}>
+            <p>Devices and kept values appear here. All other messages are under Types.</p>
+          </Empty>
+        )}
+        <div class="tiles">
+          {cards.map((card) => (
+            <Card key={card.id} card={card} onRemove={() => setRemoving(card)} />
+          ))}
+        </div>
+        {removing && <RemoveDialog card={removing} onClose={closeDialog} />}
+        {foundCount > cards.length && (
+          <p class="row overview-note">
+            {cards.length} of {formatCount(foundCount, "card")}
+            {limit < cardsMax && (
+              <button type="button" class="button" onClick={() => setLimit(limit + cardsStep)}>
+                Show more
+              </button>
+            )}
+          </p>
+        )}
+        {foundCount > 0 && (
+          <p class="row overview-note">Tick values to plot and download them together.</p>
+        )}
       </div>
-      {removing && <RemoveDialog card={removing} onClose={closeDialog} />}
-      {foundCount > cards.length && (
-        <p class="row overview-note">
-          {cards.length} of {formatCount(foundCount, "card")}
-          {limit < cardsMax && (
-            <button type="button" class="button" onClick={() => setLimit(limit + cardsStep)}>
-              Show more
-            </button>
-          )}
-        </p>
-      )}
-      {overview && selected.length > 0 && <Selection named={overview.selected} />}
-      {selected.length === 0 && foundCount > 0 && (
-        <p class="row overview-note">Tick values to plot and download them together.</p>
-      )}
+      {hasPlot && <Selection named={overview.selected} />}
     </main>
   );
 }
@@ -98,51 +104,30 @@ function Selection({ named }: { readonly named: Overview["selected"] }): VNode {
     return { topic, ...(key !== undefined && { key }), field, name };
   });
   return (
-    <>
-      <div id="selection" class="tile">
-        <Boundary>
-          <SharedPlot rows={rows} />
-        </Boundary>
-      </div>
-      <p class="row overview-note">
-        <button type="button" class="link" onClick={() => (view.ticked.value = [])}>
-          Clear the selection
-        </button>
-      </p>
-    </>
+    <div id="selection" class="tile">
+      <Boundary>
+        <SharedPlot rows={rows} />
+      </Boundary>
+    </div>
   );
 }
 
-/** For the header. On a phone, both the problems and the plot may be several screens away. */
-export function OverviewShortcuts(): VNode {
+/** For the header. On a phone, the problems may be several screens away. */
+export function OverviewShortcuts(): VNode | null {
+  if (problemCardCount.value === 0) return null;
   return (
-    <>
-      {problemCardCount.value > 0 && (
-        <button
-          type="button"
-          id="problems"
-          class="row"
-          title="Show only the problems"
-          aria-label={formatCount(problemCardCount.value, "problem")}
-          aria-pressed={onlyProblems.value}
-          onClick={() => (onlyProblems.value = !onlyProblems.value)}
-        >
-          <Icon name="warning" />
-          {problemCardCount.value}{" "}
-          <span class="roomy">{problemCardCount.value === 1 ? "problem" : "problems"}</span>
-        </button>
-      )}
-      {view.ticked.value.length > 0 && (
-        <button
-          type="button"
-          class="button square"
-          aria-label="Go to the plot"
-          title="Go to the plot"
-          onClick={() => document.getElementById("selection")?.scrollIntoView()}
-        >
-          <Icon name="plot" />
-        </button>
-      )}
-    </>
+    <button
+      type="button"
+      id="problems"
+      class="row"
+      title="Show only the problems"
+      aria-label={formatCount(problemCardCount.value, "problem")}
+      aria-pressed={onlyProblems.value}
+      onClick={() => (onlyProblems.value = !onlyProblems.value)}
+    >
+      <Icon name="warning" />
+      {problemCardCount.value}{" "}
+      <span class="roomy">{problemCardCount.value === 1 ? "problem" : "problems"}</span>
+    </button>
   );
 }

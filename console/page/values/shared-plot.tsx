@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 import { useMemo, useRef } from "preact/hooks";
 import type { NamedField } from "../../../src/server/console/api.ts";
 import { SpreadsheetButtons } from "../downloads.tsx";
+import { Icon } from "../icon.tsx";
 import { useSize } from "../use-size.ts";
 import { view } from "../view.ts";
 import { AxisRanges } from "./axis-ranges.tsx";
@@ -35,6 +36,15 @@ export function SharedPlot({ rows }: { readonly rows: readonly PlotRow[] }): VNo
         <h2>{rows.length} selected</h2>
         <SpreadsheetButtons content={{ columns }} lines={columns} />
         <SpanControls />
+        <button
+          type="button"
+          class="button square"
+          aria-label="Clear the selection"
+          title="Clear the selection"
+          onClick={() => (view.ticked.value = [])}
+        >
+          <Icon name="close" />
+        </button>
       </div>
       <div ref={element} class="plot" style={{ "--least": `${scene?.heightMin ?? 0}px` }}>
         {scene && <Chart scene={scene} />}

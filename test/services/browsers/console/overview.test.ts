@@ -77,7 +77,7 @@ test("the first page of plexo serve switches a relay, changes a set point and pl
   const wall = await browser.open(`${server.reader.url}&${selection}`);
   await expectText(wall, "#selection", "2 selected");
   await expectText(wall, ".tiles", "9.5 °C");
-  await expectTexts(wall, ".tiles button", []);
+  await expectTexts(wall, ".tiles button:not(.key-toggle)", []);
 
   await tab.bringToFront();
   await new FailSafe(thermostat, SetFlag, { entity, fallback: false }).set(true);

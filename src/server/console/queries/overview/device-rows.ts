@@ -82,6 +82,7 @@ function discoveredPart(context: Context, current: Current): CardPart {
     ...memberRow(context, current, "value", ownName || kind.replaceAll("_", " ")),
     isFolded:
       textIn(value, "category") !== undefined || memberOf(value, "isEnabledByDefault") === false,
+    isSetting: textIn(value, "platform") === "number",
     note: textIn(value, "problem"),
     ...controlOf(
       context,

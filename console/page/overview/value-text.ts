@@ -1,0 +1,33 @@
+/** How many digits a card shows. */
+import type { OverviewRow } from "../../../src/server/console/api.ts";
+import { formatDecimals } from "../../../src/server/console/format.ts";
+
+type Row = Pick<OverviewRow, "name" | "text" | "exactText" | "unit" | "isSetting">;
+
+/** A controller may repeat a setting in its report. */
+const settingName = /\b(?:set ?point|target)\b/i;
+const counterUnit = /^(?:[kMG]?(?:Wh|VAh|varh)|[MG]J|m³|ft³)$/i;
+const counterOrCoordinateName = /\b(?:total|count|counter|lat|latitude|lon|lng|longitude)\b/i;
+const gravityName = /\b(?:gravity|density|sg)\b/i;
+
+/** A reading has at most two decimals, or three significant digits if that is more. */
+export function valueTextOf({ name, text, exactText, unit, isSetting }: Row): string {
+  if (exactText === undefined) return text;
+  const value = Number(exactText);
+  if (isSetting || settingName.test(name)) return isTextOf(value, text) ? text : exactText;
+  if (counterUnit.test(unit ?? "") || counterOrCoordinateName.test(name)) return text;
+  const isGravity = gravityName.test(`${name} ${unit ?? ""}`);
+  if (isGravity && value > 0.9 && value < 1.3) return formatDecimals(value, 3);
+  // A number without a unit may be a gravity under another name.
+  const usual = isGravity || unit === undefined ? 3 : 2;
+  const needed = value === 0 ? 0 : 2 - Math.floor(Math.log10(Math.abs(value)));
+  const decimalsMax = Math.max(usual, needed);
+  const decimals = /\.(\d+)$/.exec(text)?.[1]?.length ?? 0;
+  return decimals > decimalsMax ? formatDecimals(value, decimalsMax) : text;
+}
+
+/** Also true if a 32-bit float stores that text as `value`. */
+function isTextOf(value: number, text: string): boolean {
+  const shown = Number(text.replaceAll(",", ""));
+  return shown === value || Math.fround(shown) === value;
+}
