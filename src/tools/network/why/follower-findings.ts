@@ -110,11 +110,12 @@ function clientFindings(
 
 function refusalFinding(name: string, refusals: readonly RefusedValue[], topic: string): Finding {
   const keys = listed(refusals.flatMap(({ key }) => (key === "" ? [] : JSON.stringify(key))));
+  const change = "save a value that fits its type, for example with Change on the console's card";
   return {
     cause: "schema",
     state: "wrong",
     text: `${name} refuses the stored value of ${topic}${keys && ` for ${keys}`}`,
     evidence: refusals[0]?.reason,
-    remedy: "save a value that fits its type, for example with Change on the console's card",
+    remedy: keys ? `${change}; if the key is mistyped or retired, delete it with Remove` : change,
   };
 }

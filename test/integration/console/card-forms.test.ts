@@ -1,0 +1,131 @@
+/** Which schema checks the forms of a setting's card, and what the card offers for a refused setting. */
+import { Neuron } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { expect, test } from "vitest";
+import * as z from "zod";
+import { makeFolder, startServe } from "../../support/console/running-serve.ts";
+import { follow, topic } from "../../support/console/setting-site.ts";
+import { freePort } from "../../support/free-port.ts";
+
+const degrees = (unit = "°C") => z.number().meta({ unit });
+const setPointWith = (fields: z.ZodRawShape = {}) => {
+  const codec = jsonCodec(z.object({ tank: z.string(), target: degrees(), ...fields }));
+  const options = { keep: "tank", durable: true, mismatch: "strict" } as const;
+  return new Neuron("SetPoint", "dev.brewery", codec, options) as Neuron;
+};
+const upTo = (max: number) => setPointWith({ target: degrees().max(max) });
+
+async function startSite() {
+  const path = makeFolder();
+  const tokens = ["--token-file", path("admin"), "--read-token-file", path("read")];
+  const start = async () =>
+    startServe([`pair://127.0.0.1:${await freePort()}?bind`, "--store", path("store"), ...tokens]);
+  let served = await start();
+  const cards = async () =>
+    (await served.call("overview", { search: "", limit: 10, selected: [] })).cards;
+  const rowOf = async (key: string) =>
+    (await cards()).flatMap(({ rows }) => rows).find((row) => row.key === key);
+  return {
+    cards,
+    rowOf,
+    served: () => served,
+    writer: (name: string, type: Neuron) => follow(served, name, type),
+    reader: (name: string, type: Neuron) => follow({ ...served, ...served.reader }, name, type),
+    /** Saves a value from a client that then leaves. */
+    async save(type: Neuron, value: object) {
+      const { client } = await follow(served, "office", type);
+      await client.transmit(type, value);
+      await client.close();
+    },
+    /** Afterwards, posts have the schema of the newest stored value. */
+    async restart() {
+      served.command.child.kill("SIGTERM");
+      await served.command.exitCode;
+      served = await start();
+    },
+    /** Makes the calls of the Change button. */
+    async change(key: string, target: number) {
+      await expect.poll(() => rowOf(key)).toMatchObject({ durableSchema: expect.any(String) });
+      const { durableJson = "", durableSchema: schema } = (await rowOf(key)) ?? {};
+      const json = JSON.stringify({ ...JSON.parse(durableJson), target });
+      return served.call("send", { topic, key, json, schema });
+    },
+  };
+}
+
+async function upgradedSite(old: Neuron, current: Neuron, fields = {}) {
+  const site = await startSite();
+  await site.save(old, { tank: "A", target: 20, ...fields });
+  await site.save(current, { tank: "B", target: 20, ...fields });
+  await site.restart();
+  return site;
+}
+
+test("Change accepts what a raised limit allows", async () => {
+  const site = await upgradedSite(upTo(30), upTo(40));
+  await site.change("A", 35);
+  const { state } = await site.writer("thermostat", upTo(40));
+  expect(state.fresh("A")).toMatchObject({ target: 35 });
+});
+
+test("Change refuses what a lowered limit forbids", async () => {
+  const site = await upgradedSite(upTo(40), upTo(30));
+  await expect(site.change("A", 35)).rejects.toThrow(/30/);
+});
+
+test("a key keeps the range that its running writer has", async () => {
+  const site = await upgradedSite(upTo(40), upTo(30));
+  const { state } = await site.writer("ale", upTo(40));
+  await expect.poll(async () => (await site.rowOf("A"))?.durableSchema).toContain('"maximum": 40');
+  await site.change("A", 35);
+  await expect.poll(() => state.fresh("A")).toMatchObject({ target: 35 });
+});
+
+const steps = (unit: string) => ({ steps: z.array(z.object({ target: degrees(unit) })) });
+test.each([
+  ["a number", {}, { target: degrees("°F") }, {}],
+  ["a number whose unit is gone", {}, { target: z.number() }, {}],
+  ["the elements of an array", steps("°C"), steps("°F"), { steps: [{ target: 4 }] }],
+])("Change keeps the stored unit of %s", async (_, old, current, fields) => {
+  const site = await upgradedSite(setPointWith(old), setPointWith(current), fields);
+  await site.change("A", 10);
+  await expect.poll(() => site.rowOf("A")).toMatchObject({ unit: "°C", text: /^10/ });
+  const { state } = await site.writer("thermostat", setPointWith(old));
+  expect(state.fresh("A")).toMatchObject({ target: 10, ...fields });
+});
+
+test("a reader's form has its name, and a writer's form goes first", async () => {
+  const site = await startSite();
+  await site.save(setPointWith(), { tank: "A", target: 12 });
+  const repair = async () => (await site.rowOf("A"))?.repair;
+  await site.reader("display", setPointWith({ target: degrees("°F") }));
+  await expect.poll(repair).toMatchObject({ readerName: "display (client)" });
+  await site.writer("thermostat", setPointWith({ batch: z.string() }));
+  await site.reader("tablet", setPointWith({ target: degrees("K") }));
+  await expect.poll(async () => (await site.rowOf("A"))?.warning).toMatch(/tablet/);
+  expect(await repair()).toMatchObject({ schema: expect.stringContaining("batch") });
+  expect(await repair()).not.toHaveProperty("readerName");
+});
+
+test.each([
+  ["an enumeration", z.enum(["A", "B"])],
+  ["a literal", z.literal("A")],
+])("a key outside %s can be removed, and gets no form that cannot be saved", async (_, tank) => {
+  const site = await startSite();
+  for (const key of ["A", "Tank A"]) await site.save(setPointWith(), { tank: key, target: 12 });
+  const { client } = await site.writer("thermostat", setPointWith({ tank }));
+  client.state(setPointWith({ tank }));
+  const codec = jsonCodec(z.object({ tank: z.string(), gravity: z.number() }));
+  const Gravity = new Neuron("Gravity", "dev.brewery", codec, { keep: "tank" });
+  await client.transmit(Gravity, { tank: "A", gravity: 1.05 });
+  await expect.poll(async () => (await site.rowOf("Tank A"))?.warning).toMatch(/^thermostat/);
+  await expect.poll(async () => (await site.cards())[0].rows.length).toBe(3);
+  expect(await site.rowOf("Tank A")).not.toHaveProperty("repair");
+  const [{ removal }] = await site.cards();
+  expect(removal?.settings.map(({ label }) => label)).toEqual([
+    expect.stringMatching(/ °C \(key "A"\)$/),
+    expect.stringMatching(/ °C \(key "Tank A"\)$/),
+  ]);
+  const findings = await site.served().call("why", { topic });
+  expect(findings.find(({ state }) => state === "wrong")?.remedy).toContain("Remove");
+});
