@@ -88,8 +88,8 @@ export function compileAlone(schema: object, load: LoadAjv): AjvVerdict {
   if (schemaValidator.validateSchema(schema) !== true) {
     throw schemaError(schemaValidator.errorsText(schemaValidator.errors, { dataVar: "schema" }));
   }
-  // Neither keyword restricts values: a discriminator repeats what the branches of its union say.
-  const known = { keywords: ["unit", "discriminator"], formats: stringFormats };
+  // None of these keywords restricts values: a discriminator repeats what the branches of its union say.
+  const known = { keywords: ["unit", "problem", "discriminator"], formats: stringFormats };
   return compileIn(new Ajv({ ...ownOptions, ...known, validateSchema: false }), schema, adviceFor);
 }
 

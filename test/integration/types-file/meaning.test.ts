@@ -36,3 +36,14 @@ test("a generated type notices another unit and another default", {
   for (const other of neuronsIn("°F", 5))
     expect(changesOf(other)).toEqual(new Set(["unit", "default"]));
 });
+
+test("a generated type marks the same field as a problem", { timeout: 120_000 }, async () => {
+  const { schema } = jsonCodec(z.object({ reason: z.string().meta({ problem: true }) }));
+  const { faults, neurons } = await writeTypes([
+    { topic: "dev.brewery.Tank.json", notation: "json-schema", text: schema.text },
+  ]);
+  expect(faults).toBe("");
+  const { codec } = neurons.Tank;
+  expect(JSON.parse(codec.schema.text).properties.reason).toMatchObject({ problem: true });
+  expect(codec.decode(codec.encode({ reason: "no probe" }))).toEqual({ reason: "no probe" });
+});

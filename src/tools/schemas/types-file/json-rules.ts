@@ -51,8 +51,12 @@ export interface Rules {
   readonly excluded?: readonly unknown[];
   readonly description?: string | undefined;
   readonly hasDefault?: boolean;
-  /** The annotations that a comparison of schemas reads. */
-  readonly meaning?: { readonly unit?: unknown; readonly default?: unknown };
+  /** The annotations that a comparison of schemas or the console reads. */
+  readonly meaning?: {
+    readonly unit?: unknown;
+    readonly default?: unknown;
+    readonly problem?: true;
+  };
   /** True for a check that plexo adds, which needs no correction. */
   readonly isOwn?: boolean;
   readonly hints?: readonly Hint[];
@@ -76,7 +80,7 @@ const typeNames = new Set<unknown>("array boolean integer null number object str
 const annotations = new Set(
   (
     "$schema $id $anchor $comment $vocabulary id title description default deprecated examples example " +
-    "readOnly writeOnly unit discriminator"
+    "readOnly writeOnly unit problem discriminator"
   ).split(" "),
 );
 /** zod, arktype and valibot never write these keywords. */
@@ -152,6 +156,7 @@ class Reader {
       meaning: {
         ...("unit" in given && { unit: given["unit"] }),
         ...("default" in given && { default: given["default"] }),
+        ...(given["problem"] === true && { problem: true }),
       },
       hints: hintsIn($comment),
     };
