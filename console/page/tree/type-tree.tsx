@@ -203,7 +203,12 @@ function useVirtualizer(
   activeIndex: number,
 ): Virtualizer<HTMLElement, HTMLElement> {
   const [, setRenderCount] = useState(0);
-  const isPhone = phone.matches;
+  const [isPhone, setPhone] = useState(phone.matches);
+  useLayoutEffect(() => {
+    const update = (): void => setPhone(phone.matches);
+    phone.addEventListener("change", update);
+    return () => phone.removeEventListener("change", update);
+  }, []);
   const options: VirtualizerOptions<HTMLElement, HTMLElement> = {
     count: rows.length,
     overscan: 4,

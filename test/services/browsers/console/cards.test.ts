@@ -75,6 +75,8 @@ async function expectIdsInTree(tab: Page, topic: string): Promise<void> {
   for (const size of [sizes.phone, laptop]) {
     await tab.setViewport(size);
     await expect.poll(() => tab.evaluate(visibleIds)).toEqual(["566CC39", "59352D4"]);
+    const rows = `[...document.querySelectorAll(".is-key")].map((row) => row.getBoundingClientRect())`;
+    await expectTrue(tab, `${rows}[0].bottom === ${rows}[1].top`);
   }
 }
 
