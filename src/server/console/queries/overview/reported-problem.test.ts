@@ -76,6 +76,13 @@ test("a report without readings shows its problem, until it is stale", async () 
   expect(await overview()).toMatchObject({ problemCount: 1 });
 });
 
+test("a problem appears once while its report has never had a reading", async () => {
+  const { report, overview } = openTank({ celsius: z.number().nullable(), reason: text });
+  report({ celsius: null, reason: "no probe" });
+  const { cards } = await overview();
+  expect(cards[0].rows).toMatchObject([{ text: "no value", warning: "no probe" }]);
+});
+
 test("the rows of a report with entities come first, under the names of their fields", async () => {
   const { report, send, rows } = openTank({ reason: text });
   send(0, { tank: "A", celsius: 8 }, { topic: "dev.SetPoint.json", key: "A" });
