@@ -81,6 +81,14 @@ test("a key keeps the range that its running writer has", async () => {
   await expect.poll(() => state.fresh("A")).toMatchObject({ target: 35 });
 });
 
+test("a key keeps its own schema if that of posts lists only other keys", async () => {
+  const only = (tank: string) => setPointWith({ tank: z.literal(tank) });
+  const site = await upgradedSite(only("A"), only("B"));
+  await site.change("A", 10);
+  const { state } = await site.writer("ale", only("A"));
+  expect(state.fresh("A")).toMatchObject({ target: 10 });
+});
+
 const steps = (unit: string) => ({ steps: z.array(z.object({ target: degrees(unit) })) });
 test.each([
   ["a number", {}, { target: degrees("°F") }, {}],
