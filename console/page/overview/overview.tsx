@@ -49,10 +49,14 @@ export function OverviewPage(): VNode {
   const scroller = useRef<HTMLDivElement>(null);
   const hasPlot = overview !== undefined && selected.length > 0;
   const noteTick = usePlotSide(scroller, hasPlot);
+  // A browser scrolls only around the focus, and `main` itself does not scroll.
+  const passToCards = ({ target }: KeyboardEvent): void => {
+    if (target === main.current) scroller.current?.focus({ preventScroll: true });
+  };
   return (
-    <main ref={main} class="overview" tabIndex={-1}>
+    <main ref={main} class="overview" tabIndex={-1} onKeyDown={passToCards}>
       <h1 class="unseen">Overview</h1>
-      <div ref={scroller} class="overview-cards" onChangeCapture={noteTick}>
+      <div ref={scroller} class="overview-cards" tabIndex={-1} onChangeCapture={noteTick}>
         {hasSearch && (
           <label class="box row overview-search">
             <Icon name="find" class="faint" />

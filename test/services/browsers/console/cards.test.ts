@@ -166,6 +166,19 @@ test.each([
   },
 );
 
+test("the keyboard scrolls the cards while the page has the focus, as after Remove", async () => {
+  const { tab, program } = await openConsole(browser);
+  await tab.setViewport(sizes.phone);
+  const cellar = await program("cellar");
+  for (const tank of "ABCDEFGHIJ")
+    await cellar.transmit(Temperature, { tank, celsius: 9, litres: 700 });
+  await tab.locator(".pages button:first-child").click();
+  await expectTrue(tab, `document.querySelectorAll(".tiles h2").length === 10`);
+  await tab.focus("main");
+  await tab.keyboard.press("PageDown");
+  await expectTrue(tab, `document.querySelector(".overview-cards").scrollTop > 0`);
+});
+
 test("the console opens in a browser whose language is no language tag", async () => {
   const { tab, program } = await openConsole(browser);
   // WebKit on Linux reports this with LANG=C.UTF-8.
