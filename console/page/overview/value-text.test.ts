@@ -28,5 +28,6 @@ test("a setting is shown as it was saved, and a text as it is", () => {
   const limit = { name: "Limit", unit: "V", isSetting: true };
   expect(valueTextOf({ ...limit, text: "18.13", exactText: "18.125" })).toBe("18.125");
   expect(valueTextOf({ ...limit, text: "1,200", exactText: "1200" })).toBe("1,200");
+  expect(valueTextOf({ ...limit, text: "0.3", exactText: `${0.1 + 0.2}` })).toBe("0.3");
   expect(valueTextOf({ name: "Version", text: "1.23456" })).toBe("1.23456");
 });

@@ -29,8 +29,8 @@ export function valueTextOf({ name, text, exactText, unit, isSetting }: Row): st
   return decimals > decimalsMax ? formatDecimals(value, decimalsMax) : text;
 }
 
-/** Also true if a 32-bit float stores that text as `value`. */
+/** Also true if a 32-bit float stores that text as `value`, or arithmetic has changed only its last bits. */
 function isTextOf(value: number, text: string): boolean {
   const shown = Number(text.replaceAll(",", ""));
-  return shown === value || Math.fround(shown) === value;
+  return shown === value || shown === Number(value.toPrecision(15)) || Math.fround(shown) === value;
 }
