@@ -81,6 +81,22 @@ test("a key keeps the range that its running writer has", async () => {
   await expect.poll(() => state.fresh("A")).toMatchObject({ target: 35 });
 });
 
+test("a key keeps its writer's range beside another key's writer", async () => {
+  const site = await upgradedSite(upTo(40), upTo(30));
+  await site.writer("lager", upTo(30));
+  const { state } = await site.writer("ale", upTo(40));
+  await expect.poll(async () => (await site.rowOf("A"))?.durableSchema).toContain('"maximum": 40');
+  await site.change("A", 35);
+  await expect.poll(() => state.fresh("A")).toMatchObject({ target: 35 });
+});
+
+test("a key keeps a unit that only its description names", async () => {
+  const described = (unit: string) => setPointWith({ target: z.number().describe(unit) });
+  const site = await upgradedSite(described("Celsius"), described("Fahrenheit"));
+  await site.change("A", 10);
+  expect((await site.rowOf("A"))?.durableSchema).toContain("Celsius");
+});
+
 test("a key keeps its own schema if that of posts lists only other keys", async () => {
   const only = (tank: string) => setPointWith({ tank: z.literal(tank) });
   const site = await upgradedSite(only("A"), only("B"));
