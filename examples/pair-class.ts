@@ -1,4 +1,8 @@
-/** Sends an instance of a class over a TCP pair, with pickle and with JSON. It arrives with its methods. */
+/**
+ * Sends an instance of a class over a TCP pair, with pickle and with JSON. It arrives with its methods.
+ * Start it as `pair-class.js 5580 receive` and `pair-class.js 5580 send`, in either order. Without a
+ * role, one process is both peers.
+ */
 import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { dataClass, pickleCodec } from "plexo/pickle";
@@ -23,12 +27,33 @@ const AsPickle = new Neuron(Pour, "dev.plexo.examples", pickleCodec(fields));
 const schema = z.object({ tank: z.string(), litres: z.number() });
 const AsJson = new Neuron(Pour, "dev.plexo.examples", jsonCodec(schema));
 
-const port = process.argv[2] ?? "5580";
-await using office = await Plexus.open(`pair://127.0.0.1:${port}?bind`);
-office.react(AsPickle, (pour) => console.log(`pickle: ${pour.describe()}`));
-office.react(AsJson, (pour) => console.log(`json: ${pour.describe()}`));
+const [port = "5580", role] = process.argv.slice(2);
 
-await using tap = await Plexus.open(`pair://127.0.0.1:${port}`);
-await tap.transmit(AsPickle, new Pour("A", 2.5));
-await tap.transmit(AsJson, new Pour("A", 2.5));
-await tap.flush();
+async function receive(): Promise<Plexus> {
+  const office = await Plexus.open(`pair://127.0.0.1:${port}?bind`);
+  office.react(AsPickle, (pour) => console.log(`pickle: ${pour.describe()}`));
+  office.react(AsJson, (pour) => console.log(`json: ${pour.describe()}`));
+  return office;
+}
+
+async function send(): Promise<void> {
+  await using tap = await Plexus.open(`pair://127.0.0.1:${port}`);
+  await tap.transmit(AsPickle, new Pour("A", 2.5));
+  await tap.transmit(AsJson, new Pour("A", 2.5));
+  await tap.flush();
+}
+
+if (role === "receive") {
+  await receive();
+  console.log(`process ${process.pid} receives on port ${port}, until Ctrl-C`);
+} else if (role === "send") {
+  await send();
+  console.log(`process ${process.pid} has sent a Pour with pickle and with JSON`);
+} else if (role === undefined) {
+  const office = await receive();
+  await send();
+  await office.close();
+} else {
+  console.error("usage: pair-class.js [PORT [receive|send]]");
+  process.exitCode = 2;
+}

@@ -11,6 +11,7 @@ import { compileAll } from "capnp-es/compiler";
 /** The schemas. `X.capnp.ts` is generated beside each `X.capnp`. */
 export const schemas = [
   "bench/formats/messages.capnp",
+  "examples/formats/reading.capnp",
   "examples/podping/podping.capnp",
   "test/support/capnp/specimen.capnp",
 ];

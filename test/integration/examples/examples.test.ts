@@ -19,6 +19,9 @@ const outputs: Readonly<Record<string, readonly string[]>> = {
     "dev.brewery.Temperature.json: 53 bytes",
     "dev.brewery.Temperature.msgpack: 45 bytes",
     "dev.brewery.Temperature.cbor: 45 bytes",
+    "dev.brewery.Temperature.protobuf: 26 bytes",
+    "dev.brewery.Temperature.capnp: 72 bytes",
+    "dev.brewery.Temperature.avro: 35 bytes",
   ],
   "simulated-network": ["apart: 5 9 5", "together: 9 9 9"],
   keys: ["the hub got, encrypted on its way: 11.4 °C"],
@@ -118,6 +121,40 @@ test("late-loggers: each gets what is published after it has joined", async () =
   expect(loggedBy("logger 3")).toEqual(["logger 3: 12.3 °C"]);
   expect(lines).toHaveLength(6);
   expect(example.complaints).toBe("");
+});
+
+test.each(["receive", "send"])("pair-class runs as two processes, %s first", async (role) => {
+  const port = `${await freePort()}`;
+  const first = start("pair-class", port, role);
+  if (role === "receive") await first.prints("receives on port");
+  else await expect.poll(() => first.complaints).toMatch(/ECONNREFUSED/);
+  const second = start("pair-class", port, role === "send" ? "receive" : "send");
+  const [sender, receiver] = role === "send" ? [first, second] : [second, first];
+  expect(await sender.ended).toEqual([expect.stringContaining("has sent a Pour")]);
+  await receiver.prints("pickle: 5 glasses from tank A");
+  await receiver.prints("json: 5 glasses from tank A");
+  expect(receiver.complaints).toBe("");
+});
+
+test("plexo-multicast: both programs print the same group for a type, and another for the second type", async () => {
+  needs("POSIX signals");
+  const url = await multicastUrl();
+  const [ann, bob] = [start("plexo-multicast", "ann", url), start("plexo-multicast", "bob", url)];
+  await Promise.all([ann.prints("from bob"), bob.prints("from ann")]);
+  const topics = [Foos.name, "dev.plexo.examples.Farewell.string"];
+  const groupsOf = ({ lines }: RunningProgram) =>
+    topics.map((topic) =>
+      lines
+        .findLast((line) => line.startsWith(topic))
+        ?.split(" ")
+        .at(-1),
+    );
+  const group = expect.stringMatching(/^239\.255\.\d+\.\d+$/);
+  await expect.poll(() => groupsOf(ann)).toEqual([group, group]);
+  await expect.poll(() => groupsOf(bob).join() === groupsOf(ann).join()).toBe(true);
+  expect(new Set(groupsOf(ann)).size).toBe(2);
+  bob.kill("SIGINT");
+  await ann.prints("bob has left");
 });
 
 test("plexo-multicast: the programs find each other in any order, and again after a crash", async () => {
