@@ -6,8 +6,11 @@ import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../support/free-port.ts";
 
-test("the subscriber prints what the publisher sends, and the publisher exits", async () => {
-  const url = `mesh://test-${await freePort()}?interface=127.0.0.1`;
+test.for([
+  ["a mesh", "mesh://test-"],
+  ["multicast", "multicast://239.255.0.0/16:"],
+])("over %s, the subscriber prints what is sent, and the publisher exits", async ([, start]) => {
+  const url = `${start}${await freePort()}?interface=127.0.0.1`;
   const publisher = promisify(execFile)(process.execPath, [
     "examples/quickstart/publisher.mjs",
     url,
