@@ -177,10 +177,8 @@ describe("errors", () => {
   });
 
   test("a union wants exactly one member", () => {
-    // @ts-expect-error: the type says so as well
     expect(() => specimen.encode(defaults)).toThrow("none given of none, count, isReady");
     const two = { ...defaults, count: 1, word: "w" };
-    // @ts-expect-error: likewise
     expect(() => specimen.encode(two)).toThrow("count and word given of");
   });
 
@@ -202,7 +200,6 @@ describe("errors", () => {
 
   test("other classes than those of capnp-es, and fields that are not data, are refused at once", () => {
     class Other {}
-    // @ts-expect-error: no generated class
     expect(() => capnpCodec(Other)).toThrow(UsageError);
     expect(() => capnpCodec(schema.Capable)).toThrow(
       "capnpCodec cannot carry the field unknown of Capable",

@@ -251,7 +251,6 @@ describe("CustomGanglion", () => {
   });
 
   test("refuses wrong arguments of programs without types", () => {
-    // @ts-expect-error: nothing that sends.
     expect(() => new CustomGanglion({})).toThrow(/give an object with a function send$/);
   });
 });

@@ -11,6 +11,7 @@ export function readCorpus(target: string): Uint8Array[] {
   const of = join(folder, target);
   if (!existsSync(of)) return [];
   return readdirSync(of)
+    .filter((name) => !name.startsWith("."))
     .map((name) => new Uint8Array(readFileSync(join(of, name))))
     .sort((one, other) => one.length - other.length);
 }

@@ -103,8 +103,8 @@ export class MemoryGanglion extends TransportGanglion {
   }
 
   protected override get plexusTalk(): Talk {
-    // @ts-expect-error -- it carries no control messages, so that tests count only their own frames
-    return undefined;
+    // It carries no control messages, so that tests count only their own frames.
+    return undefined as never;
   }
 
   protected override get sends(): boolean {

@@ -212,8 +212,6 @@ test("withdraw checks its options, and ignores what forEach passes in their plac
     each.forEach(hall.withdraw.bind(hall, Door));
     expect(keys.map((key) => hall.markStale(Door, key))).toEqual([false, false]);
   }
-  // @ts-expect-error A typing mistake must not delete a setting.
   expect(() => hall.withdraw(Door, "front", { ownonly: true })).toThrow(/did you mean ownOnly/);
-  // @ts-expect-error The option needs its name.
   expect(() => hall.withdraw(Door, "front", true)).toThrow(/an object with any of: ownOnly/);
 });

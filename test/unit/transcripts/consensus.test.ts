@@ -12,7 +12,8 @@ interface Situation {
   readonly path: string;
 }
 
-const situations = readdirSync(folder).map((file): Situation => {
+const files = readdirSync(folder).filter((name) => !name.startsWith("."));
+const situations = files.map((file): Situation => {
   const path = fileURLToPath(new URL(file, folder));
   const [text = ""] = readFileSync(path, "utf8").split(`\n${line}\n`);
   const commands = text.trimEnd();

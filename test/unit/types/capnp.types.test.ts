@@ -56,4 +56,20 @@ describe("capnpCodec", () => {
     };
     void look;
   });
+
+  test("a union holds exactly one member", () => {
+    type Value = CapnpValue<Specimen>;
+    type WithoutUnion = Omit<Extract<Value, { count: number }>, "count">;
+    expectTypeOf<WithoutUnion & { count: number }>().toExtend<Value>();
+    expectTypeOf<WithoutUnion>().not.toExtend<Value>();
+    type WithTwo = Omit<WithoutUnion, "word"> & { count: number; word: string };
+    expectTypeOf<WithTwo>().not.toExtend<Value>();
+  });
+
+  test("takes only a generated class", () => {
+    expectTypeOf(capnpCodec(PodpingWriteError)).toHaveProperty("encode");
+    class Other {}
+    // @ts-expect-error: capnp-es has not generated it
+    void (() => capnpCodec(Other));
+  });
 });

@@ -1,6 +1,6 @@
 /**
- * A transport must choose a carrier for control messages. Only `tsc` checks this file, because vitest
- * removes the types.
+ * What a transport must be given, such as a carrier for control messages. Only `tsc` checks this file,
+ * because vitest removes the types.
  */
 import { describe, expectTypeOf, test } from "vitest";
 import type { Ganglion } from "../../../src/core/ganglion.ts";
@@ -13,6 +13,7 @@ import {
   type ControlLink,
 } from "../../../src/ganglion/control/connection-control.ts";
 import { CustomGanglion } from "../../../src/ganglion/custom.ts";
+import { PairGanglion } from "../../../src/ganglion/pair.ts";
 import { TransportGanglion, WireSynapse } from "../../../src/ganglion/transport.ts";
 
 /** Implements every abstract member except `plexusTalk`. */
@@ -74,4 +75,20 @@ describe("a transport", () => {
     class OverMessages extends CustomGanglion {}
     expectTypeOf<OverMessages>().toExtend<Ganglion>();
   });
+});
+
+test("a custom ganglion needs a function that sends", () => {
+  expectTypeOf(() => new CustomGanglion({ send: () => {} })).toBeFunction();
+  // @ts-expect-error -- nothing sends
+  void (() => new CustomGanglion({}));
+});
+
+test("a pair either binds or connects", () => {
+  const address = { host: "127.0.0.1", port: 5580 };
+  expectTypeOf(() => new PairGanglion({ bind: address })).toBeFunction();
+  expectTypeOf(() => new PairGanglion({ connect: address })).toBeFunction();
+  // @ts-expect-error -- neither of the two
+  void (() => new PairGanglion({}));
+  // @ts-expect-error -- both
+  void (() => new PairGanglion({ bind: address, connect: address }));
 });
