@@ -1,4 +1,12 @@
-/** The file under `fileStore`: an append-only log with group commit and compaction. */
+/**
+ * The file under `fileStore`: an append-only log with group commit and compaction.
+ *
+ * A compaction writes and flushes a new file, renames it, and flushes the directory. Other changes
+ * wait meanwhile, but the event loop runs.
+ *
+ * A commit contains the changes of one event-loop tick, or all that arrived during the previous
+ * commit.
+ */
 
 import { type DirectoryLock, lockDirectory } from "../io/directory-lock.ts";
 import { DurableFile } from "../io/durable-file.ts";

@@ -4,6 +4,11 @@
  * A current program marks its frames there, and sends copies to those that need them. plexo 0.2 to 0.5
  * do neither. So the listeners form queue groups, whose members relay each unmarked frame to the others.
  * While such frames arrive, all subscribe to the subject itself, and depend on no relay.
+ *
+ * They leave the subject when no such frame has come for 30 s. If every chosen member is paused, or
+ * an MQTT ACL keeps it from reading, the programs meet at the next `follow`, within about 10 s. A
+ * bridge, a program with over 100 topics in either role, and one that is denied its group always
+ * listen outside the groups, and publish their copies as relays.
  */
 import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
 import { leaseMs } from "../../protocol/kept/peer-table.ts";

@@ -4,6 +4,9 @@
  *
  * They broadcast their heartbeats, so all subscribers learn of them as soon as one has subscribed.
  * While none is known, it is therefore enough that the subscriber with the lowest name looks for them.
+ *
+ * A subscriber that hears such a heartbeat renews there for the next 30 s. A new subscription
+ * always takes the common subject, because its result must include those senders.
  */
 import type { KeptMessage } from "../../protocol/kept/control-messages.ts";
 import { leaseMs, renewalMs } from "../../protocol/kept/peer-table.ts";

@@ -6,6 +6,9 @@
  * whether such subscribers exist. It gives that fact to each new sender. A sender that gets no report
  * queries the common subject, and becomes the scout. If a report is wrong because of a lost
  * connection, the subscriber's next renewal reaches the sender.
+ *
+ * A new scout reports to all senders, and corrects its report if such a subscriber replies. Of two
+ * scouts, the one with the lower name stays. A scout resigns when it loses its connection.
  */
 import type { ClockTimer } from "../../io/clock.ts";
 import type { Follow } from "../../protocol/kept/control-messages.ts";

@@ -1,6 +1,8 @@
 /**
  * Carries the call frames of histories as unicasts of the type's own topic. They so have the filters and
  * permissions of a snapshot, need no offers, and reach no subscriber.
+ *
+ * Letters take the routes of the type's kept values, or else those of the descriptions.
  */
 import { failureIncident } from "../../core/incident.ts";
 import { ByteReader } from "../../protocol/byte-reader.ts";

@@ -1,6 +1,10 @@
 /**
  * The values that have arrived later than their versions say. Either they were delayed, or a clock is
  * wrong. They stay disputed until a snapshot has given their ages.
+ *
+ * A younger age overrules the versions, and the sender ids of equal versions. A snapshot can be
+ * delayed too, so the age of a durable or unreadable value counts from an acknowledged probe. A
+ * replayed MQTT retained message has its sender's lowest possible version.
  */
 import type { PlexusId } from "./control-messages.ts";
 import { contradicts } from "./version.ts";

@@ -1,6 +1,9 @@
 /**
  * Tracks which of one sender's changes to a topic have arrived, and says when to request the others.
  * A change is a message, a withdrawal or a stale mark, and each has a number.
+ *
+ * Only a snapshot part with the first missing change postpones the next request. Messages up to a
+ * part's last change are ignored, unless it only announces values.
  */
 import type { Snapshot } from "./control-messages.ts";
 import { SequenceTracker } from "./sequence-tracker.ts";

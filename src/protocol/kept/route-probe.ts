@@ -1,6 +1,10 @@
 /**
  * Finds out whether senders whose connection has closed can be reached by another route. Every
  * reachable plexus acknowledges the probe, so a sender is unreachable once all others have replied.
+ *
+ * Any closed connection starts a probe for senders that have sent no heartbeat yet, because their
+ * route is unknown. plexo's own topics always wait 1.5 heartbeats, so that requests survive a
+ * reconnect.
  */
 import type { Channel } from "./channel.ts";
 import type { FollowAck, PlexusId } from "./control-messages.ts";

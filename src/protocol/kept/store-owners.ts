@@ -1,4 +1,11 @@
-/** Tracks which senders have which store, so that a subscriber recognises a restarted program. */
+/**
+ * Tracks which senders have which store, so that a subscriber recognises a restarted program.
+ *
+ * A sender with an older value of a key than a stale sender of its store is a restored backup, or
+ * has a copy of the store. For 7 s after its own reconnect to a broker or WebSocket server, a
+ * subscriber therefore waits for the stale sender, unless that has closed. The key stays stale
+ * meanwhile, and further reconnects do not extend the wait.
+ */
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { PlexusId } from "./control-messages.ts";
 

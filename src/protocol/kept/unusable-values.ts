@@ -1,6 +1,9 @@
 /**
  * The values that have arrived but cannot be used, until their senders replace or withdraw them. Only
  * their timing is known. They make the values that they have replaced stale.
+ *
+ * One that follows a delayed snapshot can seem later than it is. If its sender then ends, the other
+ * values of its key stay `unreadable` until a newer one arrives.
  */
 import type { PlexusId } from "./control-messages.ts";
 import { isLater } from "./version.ts";

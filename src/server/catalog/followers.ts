@@ -1,4 +1,9 @@
-/** What the clients that follow a type, and may also write it, have declared. No other program learns of it. */
+/**
+ * What the clients that follow a type, and may also write it, have declared. No other program learns of it.
+ *
+ * They stop counting once `--types`, a publishing client or a plexus has declared the type, even if
+ * that program ends.
+ */
 import type { SchemaText } from "../../codec/schema.ts";
 import { computedKeys } from "../../protocol/client/frames.ts";
 import type { TypeListener } from "../../tools/network/network.ts";

@@ -1,4 +1,8 @@
-/** Limits the jobs that a server has passed to its stream, so that the send queue keeps room for other messages. */
+/**
+ * Limits the jobs that a server has passed to its stream, so that the send queue keeps room for other messages.
+ *
+ * A job also holds its slot while it waits for a slow subscriber, up to the send timeout.
+ */
 
 export interface Job {
   readonly byteCount: number;

@@ -1,4 +1,9 @@
-/** The numbered events of one subscription. It outlives its streams, so that a client can resume. */
+/**
+ * The numbered events of one subscription. It outlives its streams, so that a client can resume.
+ *
+ * Each event takes its payload and 400 bytes of the log. Entries are not logged, because every new
+ * stream begins with the current ones. Of the feeds without a stream, the oldest is dropped first.
+ */
 import type { Subscription } from "../../core/subscription.ts";
 import { matches, type TopicPattern } from "../../core/topic.ts";
 import type { Grant } from "../../ganglion/websocket/permissions.ts";

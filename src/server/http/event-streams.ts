@@ -1,4 +1,8 @@
-/** Server-sent events: the changes of a kept type after its current values, or the messages of another type. */
+/**
+ * Server-sent events: the changes of a kept type after its current values, or the messages of another type.
+ *
+ * A stream repeats an entry whose schema arrives late.
+ */
 import type { ServerResponse } from "node:http";
 import type { StateEntry } from "../../core/state.ts";
 import { isPattern, matches, type TopicPattern } from "../../core/topic.ts";

@@ -2,6 +2,10 @@
  * A server publishes a save before the bucket has it. If the server is killed in between, the client repeats the
  * save, whose age can give it a lower version. Running states would then prefer the killed server's value for ever.
  * A message does not name its client, so its payload and its time identify an earlier attempt.
+ *
+ * A value with the same payload, sent within 500 ms of the save, counts as its first attempt, and
+ * the save gets the next version. Only the server's state and the type's last message in the stream
+ * are searched.
  */
 import type { Impulse } from "../../core/impulse.ts";
 import type { SourceEntry } from "../../core/state.ts";

@@ -1,6 +1,10 @@
 /**
  * The keys of one topic for which a program has sent its own value. The bucket has one entry for each key,
  * so that value, and later its delete marker, take the place of the site's record.
+ *
+ * Each server that has the record keeps it as `replaced`. After the override, the first of them
+ * puts it into the bucket again, with its original id and version. If the site has deleted the key,
+ * each server that knows of the deletion writes that again.
  */
 import { failureIncident } from "../../core/incident.ts";
 import type { ServerEntry } from "../../core/server-store.ts";

@@ -1,6 +1,10 @@
 /**
  * Converts a sender's timestamps to the local monotonic clock. Nothing arrives before it was sent, so the
  * quickest message or heartbeat shows the offset between the clocks.
+ *
+ * When a sender's messages begin to seem late, the log and the console wait 1.5 to 4.5 s for a
+ * measurement: a quick message, the ages in its history, or a client's description. Heartbeats from
+ * before a sender's first timestamp count only if they have the same delay as that message.
  */
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 

@@ -3,6 +3,9 @@
  *
  * It stores no entries, because a copy would miss those that expire or are purged. A late watch reads
  * the existing entries through a second consumer, and moves to the first once it has read as far.
+ *
+ * If the topic's newest entry has expired or was purged, the second consumer stays until the next
+ * change.
  */
 import { obtain } from "../../../util/collections/obtain.ts";
 import type { Bucket } from "./bucket.ts";

@@ -1,6 +1,10 @@
 /**
  * Tracks the topic queues whose messages the stream temporarily refuses. Retries them with backoff,
  * after repairing the stream if necessary.
+ *
+ * A single server does so only if it is out of storage or overloaded, or the stream is deleted.
+ * With `order: "loose"`, plexo then sends one message per topic at a time until the next
+ * connection.
  */
 
 import { Alarm } from "../../../io/alarm.ts";

@@ -2,6 +2,14 @@
  * Takes in the messages of one consumer. Without a service, it passes them on as they come. In a
  * service, it pulls jobs for the handlers' free slots, and runs them, also while it stops. The server
  * counts each delivery as an attempt, so a job goes back only if its handler hangs or has ended.
+ *
+ * A pull request cannot be cancelled. On a single server, a closing worker stops waiting for it
+ * after 25 ms without a job, so a job that becomes available at that moment can count one attempt
+ * more. A job whose slot a retried dead letter has taken goes back at `close`, or after
+ * `ackWaitMs`.
+ *
+ * If a message crashes every worker, the other messages of those workers do not become dead
+ * letters.
  */
 import type { ConsumerInfo } from "@nats-io/jetstream";
 import { Alarm } from "../../../io/alarm.ts";

@@ -4,6 +4,9 @@
  *
  * A pull request moves the service's position past such a gap, and leaves no trace of it. The watch
  * therefore checks while the worker does not pull, and when its deliveries skip unusually many messages.
+ *
+ * It also checks before the first pull after a start, a reconnection or a pause, and at least every
+ * 10 s. It reports a loss once, until the service has caught up.
  */
 import type { ConsumerInfo, StreamState } from "@nats-io/jetstream";
 import { Alarm } from "../../../io/alarm.ts";

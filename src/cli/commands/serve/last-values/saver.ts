@@ -1,4 +1,9 @@
-/** Decides when the file of last values is written. The log has the readings in between, so that is rare. */
+/**
+ * Decides when the file of last values is written. The log has the readings in between, so that is rare.
+ *
+ * It is written at the start and the end, when a key is removed or returns, and when the clock
+ * steps. A snapshot, a new part of the log, or 100,000 events cause a write that nobody waits for.
+ */
 import { type ClockTimer, systemClock } from "../../../../io/clock.ts";
 
 const soonMs = 500;
