@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 
 /** Folders with documents, at any depth. Of the top folder, only its own files count. */
-const folders = ["docs", "examples", "demo", "bench", "test"];
+const folders = ["docs", "examples", "demo", "bench", "src", "test"];
 
 const documents = [
   ...readdirSync("."),
@@ -86,11 +86,14 @@ test("all pages and headings that messages, comments and examples name exist", (
   expect(missing).toEqual([]);
 });
 
-test("all files that ARCHITECTURE.md names exist", () => {
+test("all files that ARCHITECTURE.md and the READMEs in src name exist", () => {
   const sources = ["src", "console"]
     .flatMap((folder) => readdirSync(folder, { encoding: "utf8", recursive: true }))
     .map((path) => `/${path.replaceAll("\\", "/")}`);
-  const named = [...readFileSync("ARCHITECTURE.md", "utf8").matchAll(/`([\w/-]+\.ts)`/g)];
+  const pages = ["ARCHITECTURE.md", ...documents.filter((path) => path.startsWith("src"))];
+  const named = pages.flatMap((page) => [
+    ...readFileSync(page, "utf8").matchAll(/`([\w/-]+\.ts)`/g),
+  ]);
   expect(named.length).toBeGreaterThan(10);
   const missing = named
     .map(([, path = ""]) => path)
