@@ -1,6 +1,9 @@
 /**
  * The entities that a config of each of Home Assistant's platforms gives.
  * Source: the documentation and the behaviour of its MQTT Sensor, MQTT Switch and so on.
+ *
+ * An optimistic lock with `payload_open` or a state topic takes the value of each command, while
+ * Home Assistant keeps a state such as `open` or `jammed`. Such a lock has a `problem`.
  */
 import type { Options } from "./config.ts";
 import { textLengthMax } from "./limits.ts";

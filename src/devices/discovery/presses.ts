@@ -1,4 +1,10 @@
-/** Sends a `DeviceEvent` for each live press, once, even if its device announces it in two ways. */
+/**
+ * Sends a `DeviceEvent` for each live press, once, even if its device announces it in two ways.
+ *
+ * If one message fits both an `event` entity and a trigger, only the entity counts. Of two messages
+ * within a second, the first counts, provided that the trigger's type, subtype or payload contains
+ * the event type.
+ */
 import type { DeviceHost } from "../../ganglion/mqtt/devices.ts";
 import { systemClock } from "../../io/clock.ts";
 import { ClosedError, CodecError } from "../../util/errors.ts";

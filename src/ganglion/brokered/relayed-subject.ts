@@ -9,6 +9,9 @@
  * an MQTT ACL keeps it from reading, the programs meet at the next `follow`, within about 10 s. A
  * bridge, a program with over 100 topics in either role, and one that is denied its group always
  * listen outside the groups, and publish their copies as relays.
+ *
+ * While programs of plexo 0.5 send or answer requests, each new requester or responder can reach
+ * all others, which adds control traffic.
  */
 import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
 import { leaseMs } from "../../protocol/kept/peer-table.ts";

@@ -9,6 +9,11 @@
  *
  * A new scout reports to all senders, and corrects its report if such a subscriber replies. Of two
  * scouts, the one with the lower name stays. A scout resigns when it loses its connection.
+ *
+ * A starting sender contacts more programs while one of its subscribers has plexo 0.4 or earlier.
+ *
+ * Those subscribers reach a bridge that has just connected to their broker only with their next
+ * renewal, within 10 s.
  */
 import type { ClockTimer } from "../../io/clock.ts";
 import type { Follow } from "../../protocol/kept/control-messages.ts";

@@ -1,4 +1,10 @@
-/** Reports once that the broker has a device which `discover` does not read, and `devices` would. */
+/**
+ * Reports once that the broker has a device which `discover` does not read, and `devices` would.
+ *
+ * The adapter subscribes to the topics of these devices only with MQTT 5, without a login and
+ * without routes of the program's own, because a broker may disconnect a client for a forbidden
+ * subscription.
+ */
 
 import { quoted } from "../../devices/discovery/template/values.ts";
 import { type Family, firmwareOf } from "../../devices/routes/devices/firmware.ts";

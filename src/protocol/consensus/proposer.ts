@@ -4,6 +4,10 @@
  * A ballot's view is fixed at its preparation. If the view changes, the proposer abandons the
  * ballot. After a rejection, it starts a higher ballot after a random back-off, which doubles up to
  * 1 s.
+ *
+ * A proposer that backs off or moves a type yields to each rival's prepare for 30 to 60 ms, at most
+ * three times. These delays grow with measured response times, which prevents livelock on a busy
+ * machine.
  */
 import type { Acceptor } from "./acceptor.ts";
 import { compareBallots, proposalIdMax } from "./ballot.ts";

@@ -5,6 +5,10 @@
  * notice sends all its records or, if it has many, first a summary with the digests of 256 buckets.
  * Other nodes with the same records suppress their own transmission. A node that receives records
  * replies with those that the sender lacks.
+ *
+ * For a joining node, three voters with a different digest send all their records at 0, 10 and 20
+ * ms, ordered by (own id XOR joiner's id), unless one with the same digest has begun. Other voters
+ * are the fallback.
  */
 import type { Membership } from "./membership.ts";
 import type { Assignment } from "./messages/message.ts";

@@ -1,6 +1,11 @@
 /**
  * A subscriber may list the keys that it wants in `follow`. A sender that keeps none of them sends it
  * neither snapshots nor heartbeats. Requesters use this for the offers of responders.
+ *
+ * If a sender without a wanted key receives a `follow` on a broker, it omits `here`, unless it is a
+ * bridge. Elsewhere its `here` names no last change.
+ *
+ * plexo 0.2 to 0.4 ignore the list, and their bridges drop it.
  */
 import type { Channel } from "./channel.ts";
 import type { Follow } from "./control-messages.ts";

@@ -1,4 +1,10 @@
-/** What a member of a mesh knows about its seeds. Each address of a seed is pursued separately. */
+/**
+ * What a member of a mesh knows about its seeds. Each address of a seed is pursued separately.
+ *
+ * The program that receives a seed query may be paused, or a firewall may drop its reply. After
+ * four queries without a reply, the member therefore also dials eight ports every 5 s: 5600 to
+ * 5603, and four of the others up to 5663, round-robin.
+ */
 import { isLoopback, meshPorts } from "./addresses.ts";
 import { peersMax } from "./gossip.ts";
 

@@ -116,7 +116,12 @@ export function nextStep(search: Search, nowMs: number): Step {
   return nowMs < untilMs ? { kind: "wait", untilMs } : { kind: "native" };
 }
 
-/** Until when `askAll` waits for further offers: for half of its time at most. */
+/**
+ * Until when `askAll` waits for further offers: for half of its time at most.
+ *
+ * On a mesh, `askAll` omits disconnected members with stale offers, but waits up to 250 ms for a
+ * reconnected member to renew its offers.
+ */
 function allKnownMs({ offers, startedMs, endsMs }: Search): number {
   const halfMs = (startedMs + endsMs) / 2;
   if (offers.awaitsLate) return halfMs;
@@ -137,6 +142,15 @@ function returnEndsMs({ loss, startedMs }: Search): number {
 /**
  * The subscription of a bridge or logger hides that no service takes a native request, so the request
  * cannot be retried. Unless a service is known, the request first waits for a responder.
+ *
+ * - If a native service has replied to this type, the request goes to it. For a minute after a
+ *   responder has left, only a later reply counts.
+ * - If a responder behind a bridge, or a client with the key, has left in the last minute, and no
+ *   native request has had a reply, the request fails with `nobody`.
+ * - If any other responder has left, the request waits until 3 s before its timeout, or for half of
+ *   the timeout if that is longer.
+ * - If only a bridge has seen a request for a responder in the last minute, the request waits
+ *   likewise, at most until that minute ends.
  */
 function nativeStep(search: Search, services: NativeServices, nowMs: number): Step {
   const { startedMs, endsMs, offers, loss, calledMs = Number.NEGATIVE_INFINITY } = search;

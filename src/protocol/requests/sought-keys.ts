@@ -1,4 +1,9 @@
-/** How a requester names the keys of its waiting requests; see docs/protocols/requests.md. */
+/**
+ * How a requester names the keys of its waiting requests; see docs/protocols/requests.md.
+ *
+ * In plexo 0.8, servers ignore these keys, and bridges drop them. A first request then waits until
+ * its offer arrives in turn.
+ */
 import { fnv1a } from "../hash.ts";
 import { encodeUtf8 } from "../utf8.ts";
 

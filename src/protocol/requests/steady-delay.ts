@@ -1,6 +1,12 @@
 /**
  * Estimates the delay that even a session's fastest frame had. Arrival times alone cannot tell that
  * delay from a clock offset, but it is at most the round trip.
+ *
+ * If an opening `hello` was sent over 100 ms after the first `welcome`, or the smallest delay has
+ * grown, the responder subtracts that delay from a call's time, at most the round trip from
+ * `welcome` to `check`. If no time remains, it holds the call for a new measurement, for at most
+ * half of the call's time. The smallest delay grows by 0.1% of elapsed time, to allow for clock
+ * drift.
  */
 import { tickMs } from "./call-frame.ts";
 

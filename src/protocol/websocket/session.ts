@@ -5,6 +5,11 @@
  * Messages are numbered per session, and kept until the peer has delivered them. Everything else
  * belongs to one connection: the protocols for state and requests recover from losses themselves,
  * and must not see a late copy.
+ *
+ * The receiver acknowledges after each eighth of the window, and after 8 KiB at most four times a
+ * second, because on a slow link the sender's pings wait behind its data. It acknowledges equally
+ * often while a slow subscriber takes messages. If the window stays full and senders wait, each
+ * acknowledged message lets one queued message pass, until 2 MiB is unacknowledged.
  */
 
 import { PeerError } from "../../util/errors.ts";

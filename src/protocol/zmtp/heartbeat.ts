@@ -3,6 +3,12 @@
  *
  * Source: RFC 37 (ZMTP 3.1), "Connection Heartbeating". As in libzmq 4.3.4, the timeout starts at
  * the first unanswered PING. Any received byte cancels it, even part of a frame.
+ *
+ * plexo skips a PING to a plexo peer if traffic has flowed both ways during the interval and all
+ * its messages are confirmed. The timeout still starts then. If the traffic stops, the next PING
+ * has the timeout less one interval for its PONG. plexo skips none if the timeout is shorter than
+ * four intervals. libzmq merges PONGs while it cannot write, so at most one PING to it is in
+ * flight.
  */
 import { PeerError, TransportError, UsageError } from "../../util/errors.ts";
 import { encodePing, encodePong, parsePing, parsePong, pingTtlMsMax } from "./command.ts";

@@ -5,6 +5,10 @@
  * Source: RFC 37 (ZMTP 3.1), "The Publish-Subscribe Pattern", uses commands; RFC 23 (3.0) uses
  * single-frame messages that begin with 1 or 0. As in libzmq, both forms are accepted whatever the
  * peer's revision, and a message that an application sends through an XSUB stays a message.
+ *
+ * In subscription messages to 3.0 peers, libzmq 4.3.4 garbles a topic of 255 bytes, so that it
+ * looks like an empty message. plexo announces 3.1, so it gets none of these. libzmq 4.3.5 has
+ * fixed that.
  */
 import type { Span } from "../span.ts";
 import { encodeCommand } from "./command.ts";

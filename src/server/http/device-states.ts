@@ -1,4 +1,10 @@
-/** Refuses posts that would publish a device's state for it. A device may post its own readings. */
+/**
+ * Refuses posts that would publish a device's state for it. A device may post its own readings.
+ *
+ * With the routes for Tasmota or Shelly, every restored reading of their types counts as a
+ * device's. With `?devices`, so does every restored key that begins with `tasmota/`, `shelly/` or
+ * `ispindel/`.
+ */
 
 import type { State } from "../../core/state.ts";
 import type { Plexus } from "../../plexus/plexus.ts";

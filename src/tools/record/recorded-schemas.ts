@@ -1,6 +1,11 @@
 /**
  * Gives a schema to the recorded messages that have none, as after a slow link or in the files of
  * earlier releases. A description may follow its sender's messages, so this reads ahead.
+ *
+ * A reader looks up to 8 MiB ahead for a sender's first schema, and an export through the whole
+ * recording. After an outage, a `type` event may lack the schema. If the sender's previous schema
+ * returns within the next 8 MiB, it also describes the messages in between. Only an export looks
+ * for it beyond the end of a part.
  */
 
 import type { SchemaText } from "../../codec/schema.ts";

@@ -1,4 +1,9 @@
-/** `cover` and `valve`: the state, with the position and a stop button as further entities. */
+/**
+ * `cover` and `valve`: the state, with the position and a stop button as further entities.
+ *
+ * An optimistic cover whose `position_closed` is not 0 is `closed` after a command for 0 %, while
+ * Home Assistant shows `closed` up to `position_closed`. Such a cover has a `problem`.
+ */
 import type { Options } from "../config.ts";
 import {
   among,

@@ -1,4 +1,9 @@
-/** `light` in its three schemas: on or off, with the brightness (1 to 255) as a further entity. */
+/**
+ * `light` in its three schemas: on or off, with the brightness (1 to 255) as a further entity.
+ *
+ * A light with several colour modes and no JSON states has its brightness, while Home Assistant has
+ * none until it knows the colour mode. That brightness has a `problem`.
+ */
 import { isObject } from "../../../util/checks/is-object.ts";
 import type { Options } from "../config.ts";
 import {

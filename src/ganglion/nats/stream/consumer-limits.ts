@@ -1,6 +1,9 @@
 /**
  * The limits of a consumer. A job that waits for a retry counts as unacknowledged, so the default of a
  * service is far above what its workers hold.
+ *
+ * Workers of plexo 0.5 set a `max_ack_pending` of 500. A new worker raises that limit when the
+ * service reaches it, and reports that.
  */
 import type { ConsumerConfig, ConsumerInfo } from "@nats-io/jetstream";
 import { ackPendingExceeded, isServerError } from "../server-errors.ts";

@@ -7,6 +7,14 @@
  * one plexo node responds on behalf of all nodes. Each promise names an address, if necessary the
  * one that plexo would choose. Otherwise concurrent proposers could choose different addresses,
  * which they would keep forever.
+ *
+ * The voter with the lowest id responds, at most 32 times per 5 ms. The second and third voters
+ * take over after 10 and 20 ms.
+ * - Once the other pyplexo nodes have promised, or after 100 ms, the voter sends one promise per
+ *   node, including itself and the proposer. It responds up to six times, after 40 ms and doubling,
+ *   until the proposal arrives.
+ * - It then sends a majority of approvals, and one more after 40, 120 and 280 ms, because the
+ *   proposer misses early ones.
  */
 import type { Acceptor } from "../acceptor.ts";
 import { type Ballot, compareBallots, noBallot } from "../ballot.ts";

@@ -1,4 +1,10 @@
-/** Decides whether a recording's rollups give an export the same rows as its readings. */
+/**
+ * Decides whether a recording's rollups give an export the same rows as its readings.
+ *
+ * If `--by` names a number that varies within a run, the export starts again without rollups. If a
+ * late reading or a status falls within a run, it starts again without the rollups of the parts
+ * concerned.
+ */
 import type { MessageEvent, Skipped } from "../../monitor/events.ts";
 import { overlaps, type Span } from "../file/periods.ts";
 import type { RollupChoice } from "../file/types.ts";

@@ -46,14 +46,25 @@ export function warningOfGuesses(steps: readonly BootStep[]): string[] {
   ];
 }
 
-/** A writer repeats kept values after the step, where a reader cannot tell which clock has stamped them. */
+/**
+ * A writer repeats kept values after the step, where a reader cannot tell which clock has stamped them.
+ *
+ * The writer moves those send times, unless only the previous run's end shows that the step is a
+ * correction. Readers do not use the rollups of the parts that they correct.
+ */
 export function correctMoment(moment: Moment, event: MonitorEvent): void {
   const { bootRun, timeMs, clockStepMs: stepMs = 0 } = event;
   if (bootRun !== undefined && wasBehind({ ...bootRun, timeMs, stepMs }) !== "no")
     moment.moveSendTimes(stepMs);
 }
 
-/** Release 0.6 has marked no step. Its clock was behind if the missed readings precede the shutdown. */
+/**
+ * Release 0.6 has marked no step. Its clock was behind if the missed readings precede the shutdown.
+ *
+ * The step must be in the run's first part, and that part must have late readings that seem to
+ * precede the end of the previous run: by over half of the step, unless the run's start precedes it
+ * too.
+ */
 export async function unmarkedStepOf(part: Part, previousEndMs = 0): Promise<BootStep | undefined> {
   const { late, periods, startMs } = part.own;
   const timeMs = periods[1]?.firstMs;
@@ -122,7 +133,13 @@ function correctedEvent(event: MonitorEvent, step: BootStep): MonitorEvent {
   return { ...event, timeMs };
 }
 
-/** The clock of a stream or a sender that agrees with the wrong one is just as wrong. */
+/**
+ * The clock of a stream or a sender that agrees with the wrong one is just as wrong.
+ *
+ * `storedAtMs` moves only if it is within a second of `timeMs`, as with a stream on the same
+ * machine. `sentAtMs` moves only if it is within a second of `timeMs` minus the age, as with a
+ * server's clients, and never in a snapshot.
+ */
 function withCorrectedStamps(given: MessageEvent, { stepMs }: BootStep): MessageEvent {
   const { timeMs, storedAtMs, sentAtMs } = given;
   const event = { ...given };

@@ -1,4 +1,12 @@
-/** A break between two files, such as a restart of the recorder, in which nothing was recorded. */
+/**
+ * A break between two files, such as a restart of the recorder, in which nothing was recorded.
+ *
+ * A reader skips the repeated events of a part if it has just read the whole previous part.
+ * Otherwise, or if a part repeats nothing, it adds the events of a break.
+ *
+ * The withdrawal of a value that does not return has `isSuperseded` if a new sender has a value for
+ * the key by then.
+ */
 import type { MonitorEvent, ProgramEvent, StatusEvent } from "../../monitor/events.ts";
 import { isGone, keptIdOf, Moment, withdrawalOf } from "../moment.ts";
 import type { Stretch } from "./late-index.ts";

@@ -1,4 +1,10 @@
-/** Estimates the order of kept values in a file of a release that did not record it. */
+/**
+ * Estimates the order of kept values in a file of a release that did not record it.
+ *
+ * A message is the newest value of its key. A snapshot is older than another sender's value with a
+ * later timestamp. If either lacks a timestamp, the snapshot is older than a fresh value that has
+ * one, or that arrived as a message.
+ */
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import type { MessageEvent, MonitorEvent } from "../../monitor/events.ts";
 import { type OrderedValues, placeValue } from "../../monitor/order.ts";

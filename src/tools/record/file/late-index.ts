@@ -1,4 +1,8 @@
-/** Where a file has events that belong at an earlier time, so that a reader finds them in advance. */
+/**
+ * Where a file has events that belong at an earlier time, so that a reader finds them in advance.
+ *
+ * No message moves to a later time, even if a stream's clock is ahead.
+ */
 import type { MonitorEvent } from "../../monitor/events.ts";
 import { isLate, readingTimeOf } from "../../monitor/reading-time.ts";
 import { list, number, object } from "./event-json.ts";

@@ -1,4 +1,9 @@
-/** Copies what can be read of a file into a complete one. */
+/**
+ * Copies what can be read of a file into a complete one.
+ *
+ * Protocol Buffers messages without a schema id that precede their sender's description by over a
+ * second get their schema for viewers only in this copy.
+ */
 
 import { idOfSchema } from "../../../core/schema-identity.ts";
 import { systemClock } from "../../../io/clock.ts";

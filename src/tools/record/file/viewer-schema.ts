@@ -4,6 +4,9 @@
  * Source: Lichtblick's packages/mcap-support. It rejects a whole channel unless the root of its JSON
  * Schema is an object, and each field has one of the types boolean, string, number, integer, object or
  * array, and no array holds arrays. It passes on the fields of a message that the schema leaves out.
+ *
+ * The simplified schema therefore resolves references, drops `null`, merges unions of objects, and
+ * omits mixed-type fields, nested arrays and recursion.
  */
 
 import { lookUp } from "../../../codec/json-schema/subschema.ts";

@@ -1,4 +1,8 @@
-/** Decides how far a logger shrinks when its disk is short of room. It does no I/O. */
+/**
+ * Decides how far a logger shrinks when its disk is short of room. It does no I/O.
+ *
+ * A logger that starts on a full disk takes the whole disk as its room, until there is space again.
+ */
 
 /** A small disk keeps room for three parts of at least this size. */
 const reserveBytes = 64e6;

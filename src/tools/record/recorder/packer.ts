@@ -1,4 +1,13 @@
-/** Packs a logger's finished parts in the background, and completes those that a crash has cut. */
+/**
+ * Packs a logger's finished parts in the background, and completes those that a crash has cut.
+ *
+ * - A part that is packed, or has over 50 kB of messages a second, is rewritten only if it is cut.
+ * - A part for which space is short is tried again after the next part.
+ * - Windows cannot replace a part that a program has open, so the packer tries again after each
+ *   later part and when it closes. After ten attempts it warns, and leaves the part to the next
+ *   start.
+ * - A part that is not packed within 10 s after the recorder stops is packed after the next start.
+ */
 
 import { systemClock } from "../../../io/clock.ts";
 import { isFileInUse, LargeFile } from "../../../io/large-file.ts";

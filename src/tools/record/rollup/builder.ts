@@ -1,4 +1,19 @@
-/** Builds the rollups of a part from its events. */
+/**
+ * Builds the rollups of a part from its events.
+ *
+ * These end a run:
+ * - a changed text, boolean, unit or set of fields;
+ * - a gap in the sender's sequence numbers, which late readings may fill;
+ * - a `program` or `type` event of its sender, or a `status` event of its sender or key;
+ * - a message of its sender or key that is a snapshot, a request or a reply, has `olderThan`, lacks
+ *   its key, exceeds 4 KiB or cannot be decoded;
+ * - for a type that is not kept, pauses that differ by more than a factor of four, unless all are
+ *   within 2 s.
+ *
+ * A file with a clock step gets no rollups. A rollup is also left out if it keeps over half of the
+ * messages, adds over a quarter to the file, needs over 32 MiB of memory, or would make a logger's
+ * part larger than before packing.
+ */
 import type { SchemaText } from "../../../codec/schema.ts";
 import { idOfSchema } from "../../../core/schema-identity.ts";
 import { obtain } from "../../../util/collections/obtain.ts";

@@ -1,4 +1,9 @@
-/** Which rollups a reader in send order can use. */
+/**
+ * Which rollups a reader in send order can use.
+ *
+ * In a log that has late readings, a reader decodes the parts with live messages from a NATS
+ * stream, and those with a rollup of version 1 that late readings move into or across.
+ */
 import type { MonitorEvent } from "../../monitor/events.ts";
 import type { Span } from "../file/periods.ts";
 import type { RollupChoice } from "../file/types.ts";

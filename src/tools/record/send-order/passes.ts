@@ -1,6 +1,17 @@
 /**
  * A pass of the recorder's clock lasts until that clock is set back. Two passes can have the same
  * times, so send times order late events only within one pass.
+ *
+ * A late reading appears in the pass in which it was sent, with these exceptions:
+ * - A reading from the last 5 s before the step appears after the step, which makes the repeated
+ *   span that much longer for all senders.
+ * - A reading that was sent earlier, and arrives after the step, has the new clock's time. It
+ *   appears where the old clock had that time, so older values can follow it. The late readings of
+ *   its key from in between move ahead with it and keep their times, which an export notes as a
+ *   further step.
+ * - A backlog that spans the step fills the repeated span only once. In the first pass, plots and
+ *   weighted means hold its kept value through that span. If none of its readings follows the step,
+ *   the outage's status is shown at the step.
  */
 import type { Part } from "../file/part.ts";
 import { isSetBack, pauseMsMax, type Span } from "../file/periods.ts";

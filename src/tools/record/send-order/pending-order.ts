@@ -1,4 +1,9 @@
-/** Decides which of a source's pending late events are shown together. The lowest sequence number is last. */
+/**
+ * Decides which of a source's pending late events are shown together. The lowest sequence number is last.
+ *
+ * Between different keys, times that disagree with the numbers by over 5 s decide instead of the
+ * numbers.
+ */
 import type { LateEvent } from "./late-reader.ts";
 import { type Source, sequenceOf } from "./source.ts";
 

@@ -2,6 +2,10 @@
  * One sender's messages of one type, in the order in which they were sent. The recorder saw its kept
  * values as stale during an outage. That status is withheld while late readings fill the outage, and
  * the recorded state holds again after it.
+ *
+ * Late readings fill an outage while they continue their sender's numbers. A client's reconnect
+ * takes numbers too, so a queued reading also counts if it follows within 1.5 times the previous
+ * pause of its key.
  */
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import type { MessageEvent, MonitorEvent, StatusEvent } from "../../monitor/events.ts";
