@@ -16,7 +16,8 @@ export interface PlexusOptions extends GanglionOptions, StamperOptions {
   readonly ganglia?: readonly Ganglion[] | undefined;
   /**
    * A hook (middleware) around every handler that `react`, `reactRaw` or `answer` registers on this
-   * plexus, for logging and spans. With a hook, every handler counts as asynchronous.
+   * plexus, for logging and spans. With a hook, every handler counts as asynchronous, so a burst of
+   * messages waits in its queue.
    */
   readonly aroundHandler?: HandlerHook | undefined;
   /**

@@ -17,6 +17,7 @@ export interface CapnpOptions {
   readonly depthMax?: number | undefined;
   /**
    * The generated constants of each enum field, by its path: `{ mode: Mode, "steps.unit": Unit }`.
+   * A path leads through groups, structs and lists.
    * A generated class does not name its enums, so without this a renumbered value goes unnoticed.
    */
   readonly enums?: Readonly<Record<string, Readonly<Record<string, number>>>> | undefined;

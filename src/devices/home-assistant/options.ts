@@ -63,7 +63,10 @@ export interface AnnouncedType<T> {
   readonly state: Neuron<T>;
   /** Returns the name of a device. Default: the type's name and the key. */
   readonly name?: ((key: string) => string) | undefined;
-  /** How to show each field. `false` omits the field's sensor. */
+  /**
+   * How to show each field. `false` omits the field's sensor, and its value too unless the field has
+   * a command.
+   */
   readonly fields?: { readonly [Name in keyof FieldsOf<T>]?: FieldOptions | false } | undefined;
   /**
    * The fields that Home Assistant may set. A neuron is transmitted with the new value in the field of
