@@ -21,6 +21,7 @@ const compilerOptions = {
 
 /** The file that a block names in its first line. */
 const nameOf = (block: string) => /^\/\/ (\S+\.tsx?)\n/.exec(block)?.[1];
+const isForNext = (block: string) => /^(?:app\/|next\.|instrumentation)/.test(nameOf(block) ?? "");
 
 test("all TSX of the manual compiles with each connection.ts, and so do the files for Next.js", () => {
   // Inside the checkout, where "plexo" is this package and React is installed.
@@ -33,7 +34,8 @@ test("all TSX of the manual compiles with each connection.ts, and so do the file
 
   const components = readdirSync("docs", { recursive: true })
     .filter((name) => name.endsWith(".md"))
-    .flatMap((name) => blocksOf(join("docs", name), "tsx"));
+    .flatMap((name) => blocksOf(join("docs", name), "tsx"))
+    .filter((block) => !isForNext(block));
   expect(components.length).toBeGreaterThanOrEqual(3);
   const rendered = blockWith(guide, "emptyStore");
   const app = rendered.replace(/^export const client .*/m, blockWith(guide, "shared.client"));
@@ -46,8 +48,16 @@ test("all TSX of the manual compiles with each connection.ts, and so do the file
     for (const [index, block] of components.entries())
       write(`${folder}/${nameOf(block) ?? `block-${index}.tsx`}`, block);
   }
-  const nextFiles = blocksOf(guide, "typescript").filter(nameOf);
-  expect(nextFiles.map(nameOf)).toContain("instrumentation.ts");
+  const nextFiles = blocksOf(guide).filter(isForNext);
+  expect(nextFiles.map(nameOf)).toEqual(
+    expect.arrayContaining(["instrumentation.ts", "app/page.tsx", "app/actions.ts"]),
+  );
+  // Next.js is not installed, and the table is the reader's own.
+  write("next.d.ts", 'declare module "next/server" { function connection(): Promise<void> }');
+  write(
+    "app/table.ts",
+    "export declare function Table(props: { rows: { tank: string }[] }): null;",
+  );
   for (const block of nextFiles) write(nameOf(block), block);
   write("tsconfig.json", JSON.stringify({ compilerOptions }));
 
