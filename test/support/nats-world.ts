@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type ConsumerInfo, jetstreamManager } from "@nats-io/jetstream";
 import { connect, headers } from "@nats-io/transport-node";
+import { vi } from "vitest";
+import { NatsLink } from "../../src/ganglion/nats/link.ts";
 import { NatsGanglion, type NatsOptions, type NatsStreamOptions } from "../../src/ganglion/nats.ts";
 import type { GanglionOptions } from "../../src/ganglion/options.ts";
 import type { Capabilities, GanglionWorld } from "../../src/testing/ganglion-cases.ts";
@@ -16,6 +18,7 @@ export type WorldStream = Omit<NatsStreamOptions, "name">;
 interface Member {
   readonly node: NatsGanglion;
   readonly relay: Relay;
+  readonly link: NatsLink | undefined;
   readonly consumerNames: ReadonlySet<string>;
 }
 
@@ -65,9 +68,19 @@ export class NatsWorld implements GanglionWorld {
     assert.ok(relay !== undefined, "more peers than this world has relays for");
     const servers = [`127.0.0.1:${relay.address.port}`];
     const consumerNames = consumerNamesAt(relay);
-    const node = new NatsGanglion({ ...this.#options, ...options, servers });
+    // A ganglion with a stream subscribes at once, which reveals its link.
+    const subscribe = vi.spyOn(NatsLink.prototype, "subscribe");
+    let node: NatsGanglion;
+    let link: NatsLink | undefined;
+    try {
+      node = new NatsGanglion({ ...this.#options, ...options, servers });
+      [link] = subscribe.mock.contexts;
+    } finally {
+      subscribe.mockRestore();
+    }
+    assert.ok(link !== undefined || this.#stream === undefined, "the ganglion has no link");
     await node.opened;
-    this.#members.add({ node, relay, consumerNames });
+    this.#members.add({ node, relay, link, consumerNames });
     return node;
   }
 
@@ -83,6 +96,8 @@ export class NatsWorld implements GanglionWorld {
         await Promise.all([...this.#members].map(({ node }) => node.flush()));
         await (await this.#stream)?.isTaken((name) => this.#isPresent(name));
       }
+      // With a stream, `flush` makes no round trip, so a peer may not have read what the server has sent.
+      if (this.#stream !== undefined) await Promise.all([...this.#members].map(roundTrip));
       await turn();
     } while (this.#counts() !== before);
   }
@@ -114,6 +129,11 @@ export class NatsWorld implements GanglionWorld {
   #counts(): string {
     return JSON.stringify([...this.#members].map(({ node }) => node.stats()));
   }
+}
+
+async function roundTrip({ link }: Member): Promise<void> {
+  // It fails if the peer closes meanwhile.
+  if (link?.isConnected) await link.connection?.flush().catch(() => {});
 }
 
 /** Collects the names of a peer's consumers from the server's replies. */
