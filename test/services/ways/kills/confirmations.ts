@@ -188,11 +188,23 @@ const messages: readonly Confirmation[] = [
   },
   {
     name: "the console's Send",
-    results: { "mesh slow": "holds", "stream slow": "holds", "stream stalled": "warning" },
+    results: { "mesh slow": "holds", "stream slow": "holds" },
     async prepare(site) {
       const server = await site.startServer();
       await site.probe((reading) => sendInConsole(server, Sample, reading));
       return { confirm: () => sendInConsole(server, Sample, a) };
+    },
+  },
+  {
+    // Any other message first waits for a receiver, which a stalled stream can make fail.
+    name: "the console's Send of a kept value",
+    results: { "stream stalled": "warning" },
+    async prepare(site) {
+      const server = await startServer(site);
+      return {
+        confirm: () => sendInConsole(server, Heat, a),
+        hasChange: () => site.heats.entry(a.tank) !== undefined,
+      };
     },
   },
   {
