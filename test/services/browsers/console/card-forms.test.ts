@@ -46,6 +46,8 @@ test("a card shows a reported problem as text, and a reader's form beside Change
   await fill(tab, ".tile form input", "10");
   await tab.keyboard.press("Enter");
   await expect.poll(() => state.fresh("A")).toMatchObject({ target: 10 });
+  // The form returns the focus to its button when the save is confirmed.
+  await tab.waitForSelector('[aria-label^="Change Tank A"]:focus');
 
   await press(tab, readerButton);
   await tab.waitForSelector("form.repair input:focus");

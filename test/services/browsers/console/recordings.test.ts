@@ -80,6 +80,8 @@ test("a recording can be scrubbed, played and exported", async () => {
   const path = await writeCellar(join(newFolder(), "monday.mcap"), { count: 1801 });
   const tab = await browser.open((await startConsole([path])).url);
   await tab.emulateTimezone("Asia/Tokyo");
+  // The page of a recording does not render its time again by itself.
+  await tab.reload();
   await tab.setViewport(sizes.desktop);
   await expectTexts(tab, ".plot-label", ["A 1,800"]);
   await expectText(tab, ".timeline", /Play.*Jan 15, 2027 17:30:00 Save these 30 minutes/);
