@@ -1,5 +1,5 @@
 /** Kills the process that has just confirmed a change, and checks the far end. */
-import { beforeAll, test } from "vitest";
+import { beforeAll, test, vi } from "vitest";
 import { setUpPython } from "../python-driver.ts";
 import { a } from "../types.ts";
 import { type Attempt, confirmations, type Link, type Result } from "./confirmations.ts";
@@ -10,6 +10,8 @@ const stallMs = 400;
 /** Together, they exceed the buffers of a loopback connection. */
 const backlog = Array.from({ length: 24 }, (_, value) => ({ tank: "x".repeat(250_000), value }));
 
+// Each cell starts several processes, and more at once would starve the other test files.
+vi.setConfig({ maxConcurrency: 2 });
 beforeAll(setUpPython);
 
 for (const { name, results, prepare } of confirmations) {
