@@ -48,6 +48,11 @@ export class Device {
     return entry.isStale ? `${entry.value.value} (${entry.stale?.reason})` : entry.value.value;
   }
 
+  /** How many senders have a fresh value of the key. */
+  senderCount(key: string): number {
+    return this.#state.all(key).filter(({ isStale }) => !isStale).length;
+  }
+
   /** All that it has shown, without immediate repetitions. */
   changes(key: string): readonly Shown[] {
     return this.#changes.get(key) ?? [];

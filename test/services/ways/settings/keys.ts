@@ -42,6 +42,14 @@ export class Keys {
     await this.expect("shown", remaining);
   }
 
+  /** Waits until each of the servers publishes the values that were saved through one of them. */
+  async expectOnServers(serverCount: number, device: Device): Promise<void> {
+    for (const [key, { name }] of this.#owners) {
+      if (name !== "plexus")
+        await this.#expect.poll(() => device.senderCount(key), { message: key }).toBe(serverCount);
+    }
+  }
+
   restartChanges(device: Device): void {
     for (const [key] of this.#owners) device.restartChanges(key);
   }

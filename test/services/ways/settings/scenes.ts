@@ -162,6 +162,9 @@ export const scenes: readonly Scene[] = [
       kept.restartChanges(plexus);
       await deleted.set(20);
       await deleted.delete();
+      // The promise excepts a value that the other replica has yet to read from the bucket.
+      if (site.replicas.length > 1 && site.plan.servers === current)
+        await kept.expectOnServers(site.replicas.length, plexus);
       for (const replica of site.replicas) {
         await replica.stop("SIGTERM");
         await replica.start(current);
