@@ -255,8 +255,10 @@ test("each replica's state gets every change, while their handlers share the mes
   const replicas = [await join({ service: "api" }), await join({ service: "api" })];
   const handled: number[] = [];
   const seen = replicas.map((): number[] => []);
-  const states = replicas.map((replica) => replica.state(Flag));
+  const states = [];
+  // One by one: if both add the namespace at once, nats-server can store each plain message twice.
   for (const [index, replica] of replicas.entries()) {
+    states.push(replica.state(Flag));
     await replica.react(Flag, ({ version }) => void handled.push(version)).ready;
     replica.react(Flag, ({ version }) => void seen[index].push(version), { kept: true });
     await states[index].ready;

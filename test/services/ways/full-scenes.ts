@@ -214,9 +214,15 @@ export const fullScenes: readonly Scene<WayName, Site>[] = [
           const reply = driver.ask(a, timeoutMs);
           relay.resume();
           expect((await reply).value).toBeGreaterThanOrEqual(2 + accepted.length);
+          await driver.close();
+          // The kernel has enlarged the buffers of that connection, which could now take all images.
+          const second = await site.start();
+          received.length = 0;
+          await second.transmit(Sample, a);
+          await expect.poll(() => received).toHaveLength(1);
           relay.stall();
-          await driver.transmit(Sample, ...upTo(30).map(image));
-          await expect(driver.close()).rejects.toThrow("messages may be lost");
+          await second.transmit(Sample, ...upTo(30).map(image));
+          await expect(second.close()).rejects.toThrow("messages may be lost");
         },
       },
     ],
