@@ -137,6 +137,14 @@ describe.each(Object.keys(timers))("with %s", (kind) => {
     await expect(office.ask(SetTarget, warm)).rejects.toMatchObject({ reason: "nobody" });
   });
 
+  test("settle waits for a long series of failed requests", async () => {
+    let failureCount = 0;
+    office.react(Temperature, () => office.ask(SetTarget, warm).catch(() => failureCount++));
+    for (let count = 0; count < 500; count++) await cellar.transmit(Temperature, warm);
+    await network.settle();
+    expect(failureCount).toBe(500);
+  });
+
   test("a streamed reply arrives whole", async () => {
     cellar.answer(SetTarget, async function* () {
       for (let previous = 0; previous < 5; previous++) yield { previous };
