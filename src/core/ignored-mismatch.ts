@@ -10,7 +10,10 @@ export const jsonSchemaRemedy: string =
 /** The reason and the remedy. Undefined without a validator, because such a type declares no units. */
 export function whyMismatchIsIgnored(neuron: Neuron): string | undefined {
   const { codec } = neuron;
-  if (!codec.validator || !refusesMismatch(neuron)) return undefined;
+  // A custom codec may have its own member with this name.
+  const hasValidator =
+    codec.validator === "with-json-schema" || codec.validator === "without-json-schema";
+  if (!hasValidator || !refusesMismatch(neuron)) return undefined;
   if (codec.isSecret)
     return "encrypted types are not compared; remove the option, and rename the type when a unit changes";
   // A custom codec may copy the members of another one, and add its own schema.

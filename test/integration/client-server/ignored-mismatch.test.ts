@@ -67,7 +67,9 @@ describe.each(["plexus", "client"])("a %s", (kind) => {
     const { notices, subscribe } = await openReader(kind);
     const plain = [jsonCodec(), stringCodec, secret(jsonCodec()), jsonCodec(v.void())];
     const withOwnSchema = { ...jsonCodec(inValibot), schema: jsonCodec(inZod("°C")).schema };
-    for (const codec of [...plain, withOwnSchema]) await subscribe(nozzleOf(codec));
+    const withOwnValidator = { ...jsonCodec(), validator: () => true };
+    for (const codec of [...plain, withOwnSchema, withOwnValidator])
+      await subscribe(nozzleOf(codec));
     await subscribe(nozzleOf(jsonCodec(inValibot), {}));
     await subscribe(nozzleOf(jsonCodec(inValibot), { mismatch: "accept" }));
     expect(notices).toEqual([]);
