@@ -43,6 +43,11 @@ async function startSite() {
       await served.command.exitCode;
       served = await start();
     },
+    async expectLimit(key: string, max: number) {
+      await expect
+        .poll(async () => (await rowOf(key))?.durableSchema)
+        .toContain(`"maximum": ${max}`);
+    },
     /** Makes the calls of the Change button. */
     async change(key: string, target: number) {
       await expect.poll(() => rowOf(key)).toMatchObject({ durableSchema: expect.any(String) });
@@ -63,36 +68,48 @@ async function upgradedSite(old: Neuron, current: Neuron, fields = {}) {
 
 test("Change accepts what a raised limit allows", async () => {
   const site = await upgradedSite(upTo(30), upTo(40));
-  await site.change("A", 35);
   const { state } = await site.writer("thermostat", upTo(40));
-  expect(state.fresh("A")).toMatchObject({ target: 35 });
+  await site.expectLimit("A", 40);
+  await site.change("A", 35);
+  await expect.poll(() => state.fresh("A")).toMatchObject({ target: 35 });
 });
 
 test("Change refuses what a lowered limit forbids", async () => {
   const site = await upgradedSite(upTo(40), upTo(30));
+  await site.writer("thermostat", upTo(30));
+  await site.expectLimit("A", 30);
   await expect(site.change("A", 35)).rejects.toThrow(/30/);
 });
 
-test("a key keeps the range that its running writer has", async () => {
+test("a key keeps its range while no writer follows it", async () => {
   const site = await upgradedSite(upTo(40), upTo(30));
-  const { state } = await site.writer("ale", upTo(40));
-  await expect.poll(async () => (await site.rowOf("A"))?.durableSchema).toContain('"maximum": 40');
+  await site.reader("display", upTo(30));
   await site.change("A", 35);
-  await expect.poll(() => state.fresh("A")).toMatchObject({ target: 35 });
+  const { state } = await site.writer("ale", upTo(40));
+  expect(state.fresh("A")).toMatchObject({ target: 35 });
 });
 
-test("a key keeps its writer's range beside another key's writer", async () => {
-  const site = await upgradedSite(upTo(40), upTo(30));
-  await site.writer("lager", upTo(30));
-  const { state } = await site.writer("ale", upTo(40));
-  await expect.poll(async () => (await site.rowOf("A"))?.durableSchema).toContain('"maximum": 40');
-  await site.change("A", 35);
-  await expect.poll(() => state.fresh("A")).toMatchObject({ target: 35 });
-});
+test.each([
+  ["has that range", "writer", upTo(40)],
+  ["has another range since", "writer", upTo(41)],
+  ["may only read", "reader", upTo(40)],
+])(
+  "beside another key's writer, a key keeps its range if its controller %s",
+  async (_, role, type) => {
+    const site = await upgradedSite(upTo(40), upTo(30));
+    await site.writer("lager", upTo(30));
+    await site.expectLimit("A", 30);
+    const { state } = await site[role]("ale", type);
+    await site.expectLimit("A", 40);
+    await site.change("A", 35);
+    await expect.poll(() => state.fresh("A")).toMatchObject({ target: 35 });
+  },
+);
 
 test("a key keeps a unit that only its description names", async () => {
   const described = (unit: string) => setPointWith({ target: z.number().describe(unit) });
   const site = await upgradedSite(described("Celsius"), described("Fahrenheit"));
+  await site.writer("new thermostat", described("Fahrenheit"));
   await site.change("A", 10);
   expect((await site.rowOf("A"))?.durableSchema).toContain("Celsius");
 });
@@ -100,6 +117,7 @@ test("a key keeps a unit that only its description names", async () => {
 test("a key keeps its own schema if that of posts lists only other keys", async () => {
   const only = (tank: string) => setPointWith({ tank: z.literal(tank) });
   const site = await upgradedSite(only("A"), only("B"));
+  await site.writer("lager", only("B"));
   await site.change("A", 10);
   const { state } = await site.writer("ale", only("A"));
   expect(state.fresh("A")).toMatchObject({ target: 10 });
@@ -112,6 +130,7 @@ test.each([
   ["the elements of an array", steps("°C"), steps("°F"), { steps: [{ target: 4 }] }],
 ])("Change keeps the stored unit of %s", async (_, old, current, fields) => {
   const site = await upgradedSite(setPointWith(old), setPointWith(current), fields);
+  await site.writer("new thermostat", setPointWith(current));
   await site.change("A", 10);
   await expect.poll(() => site.rowOf("A")).toMatchObject({ unit: "°C", text: /^10/ });
   const { state } = await site.writer("thermostat", setPointWith(old));
