@@ -163,9 +163,14 @@ export class AttachedGanglion {
       return this.#send(impulse, patience);
     } catch (cause) {
       const isAwaited = patience?.confirm === true && this.confirms(impulse.topic);
-      if (isAwaited || !(cause instanceof ClosedError)) return new TrackedRejection(cause);
-      // The ganglion was closed separately, which the sender cannot know.
-      recorder.dropped("closed");
+      // A ganglion may be closed separately, which the sender cannot know. A holder awaits only streams.
+      if (!isAwaited && cause instanceof ClosedError) recorder.dropped("closed");
+      else if (!isAwaited && patience?.holder) recorder.dropped("unsendable", 1, cause);
+      else {
+        const rejection = new TrackedRejection(cause);
+        patience?.holder?.(rejection);
+        return rejection;
+      }
       return undefined;
     }
   }

@@ -308,3 +308,23 @@ test("a job waits for room in the stream's queue beyond the server's send timeou
   await Promise.all(storing);
   expect(await salesIn(nats)).toEqual([0, 1, 2]);
 });
+
+test("a job fails if one of two streams refuses it", async () => {
+  const [first, second] = [await startStream(), await startStream()];
+  await (await openGanglion(second.url)).close();
+  await (await manage(second.nats.address)).streams.update("SITE", { max_msg_size: 2_000 });
+  const ganglia = [await openGanglion(first.url), await openGanglion(second.url)];
+  const { url } = await startServer({}, { ganglia });
+  const storing = pageOf(url).transmit(Sale, "x".repeat(5_000), confirmed);
+  await expect(storing).rejects.toThrow("too long");
+});
+
+test("a transport beside the stream reports a job that it cannot send", async () => {
+  const { nats, url } = await startStream();
+  const pair = await openGanglion("pair://127.0.0.1:0?bind", { messageBytesMax: 4_000 });
+  const ganglia = [await openGanglion(url), pair];
+  const { incidents, ...server } = await startServer({}, { ganglia });
+  await pageOf(server.url).transmit(Sale, "x".repeat(5_000), confirmed);
+  expect(await salesIn(nats)).toHaveLength(1);
+  expect(incidents).toMatchObject([{ kind: "dropped", reason: "unsendable" }]);
+});
