@@ -218,6 +218,25 @@ async def test_flush_raises_while_a_job_is_not_stored(nats, client, types):
             await waiting
 
 
+async def test_flush_raises_if_a_job_is_cancelled_meanwhile(nats, client, types):
+    with nats.paused():
+        job = await start_job(client, types.count, 1)
+        asyncio.get_running_loop().call_soon(job.cancel)
+        with pytest.raises(TransportError, match=f"cancelled.*{DOUBT}"):
+            await client.flush()
+
+
+async def test_flush_names_a_stalled_job_beside_a_later_message(remote, link, types):
+    link.cut()
+    await until(lambda: not remote.is_connected)
+    job = await start_job(remote, types.count, 1)
+    sending = asyncio.create_task(remote.transmit(types.note, "later"))
+    with pytest.raises(TransportError, match="unconfirmed jobs: 1"):
+        await remote.flush(timeout_ms=50)
+    link.is_up = True
+    await asyncio.gather(job, sending)
+
+
 def test_closing_ends_the_stalled_job_of_another_thread(nats, server, types):
     client = connect_blocking(server.url, token=TOKEN, close_timeout_ms=50)
     client.ready()
