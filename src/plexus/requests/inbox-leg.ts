@@ -2,9 +2,9 @@
  * Receives the replies to a native request.
  *
  * A responder that hands a request back reports its age. The requester adds that age to its
- * estimate of the responder's clock when two successive ages agree within 250 ms. After such a
- * correction, it subtracts that attempt's round trip from the timeouts that it sends, because the
- * age may be a steady delay.
+ * estimate of the responder's clock when two successive ages agree within 250 ms. If that age
+ * exceeds 500 ms, it subtracts the attempt's round trip from the timeouts that it sends, because
+ * the age may be a steady delay.
  */
 
 import { Impulse } from "../../core/impulse.ts";

@@ -2,7 +2,7 @@
  * Sends the heartbeats of one topic, which say that the sender is alive and what its last change
  * was.
  *
- * A sender counts as new for 10 s. Over connections alone, they start when it first has to send.
+ * A sender counts as new for 10 s. Over connections alone, that time starts when it first has to send.
  */
 
 import { type Channel, type Route, relays } from "./channel.ts";

@@ -7,8 +7,8 @@
  * plexo skips a PING to a plexo peer if traffic has flowed both ways during the interval and all
  * its messages are confirmed. The timeout still starts then. If the traffic stops, the next PING
  * has the timeout less one interval for its PONG. plexo skips none if the timeout is shorter than
- * four intervals. libzmq merges PONGs while it cannot write, so at most one PING to it is in
- * flight.
+ * four intervals, if PINGs have a TTL, or while reading or sending is blocked. libzmq merges PONGs
+ * while it cannot write, so at most one PING to it is in flight.
  */
 import { PeerError, TransportError, UsageError } from "../../util/errors.ts";
 import { encodePing, encodePong, parsePing, parsePong, pingTtlMsMax } from "./command.ts";
