@@ -382,3 +382,11 @@ test.each([
   expect([valuesOf(view), view.current("a").isStale]).toEqual([["x2"], is]);
   expect(view.put(arrival("y", 1, { key: "b" }))).toBe(result);
 });
+
+test("handlers learn that a value is durable, although its key does not change", () => {
+  const confirmed = [];
+  const view = new SubscriberView(10, () => {}, { confirmed: (key) => confirmed.push(key) });
+  view.put(arrival("x", 1));
+  view.conflicts.setDurable("x");
+  expect(confirmed).toEqual(["a"]);
+});
