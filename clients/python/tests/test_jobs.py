@@ -226,6 +226,14 @@ async def test_flush_raises_if_a_job_is_cancelled_meanwhile(nats, client, types)
             await client.flush()
 
 
+async def test_close_ignores_a_job_that_its_caller_has_just_cancelled(nats, client, types):
+    with nats.paused():
+        job = await start_job(client, types.count, 1)
+        job.cancel()
+        await client.close()
+    assert job.cancelled()
+
+
 async def test_flush_names_a_stalled_job_beside_a_later_message(remote, link, types):
     link.cut()
     await until(lambda: not remote.is_connected)
