@@ -4,15 +4,8 @@ import { startTask } from "./immediate.ts";
 const realSetTimeout = globalThis.setTimeout;
 
 export function areTimersFake(): boolean {
-  return setTimeout !== realSetTimeout || hasFakeClock();
-}
-
-/**
- * True under the fake timers of vitest, Jest and Sinon, even if they preceded this module. Unlike
- * `areTimersFake`, it is false if an error tracker has wrapped `setTimeout`.
- */
-export function hasFakeClock(): boolean {
-  return "clock" in setTimeout;
+  // `clock` marks the fake timers of vitest, Jest and Sinon, even if they preceded this module.
+  return setTimeout !== realSetTimeout || "clock" in setTimeout;
 }
 
 /** Resolves before the next task, in which a test may advance its fake timers. */

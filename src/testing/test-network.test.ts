@@ -210,3 +210,20 @@ test("states stay fresh and requests work after the fake time has advanced", asy
   expect(cooling.entry("A")).toMatchObject({ isStale: false });
   expect(await office.ask(SetTarget, warm)).toEqual({ previous: 14 });
 });
+
+test("settle ends beside pollers whose requests keep failing", async () => {
+  await using network = new TestNetwork();
+  const office = await network.join();
+  let [isPolling, failureCount] = [true, 0];
+  const poll = async () => {
+    while (isPolling) {
+      await office.ask(SetTarget, warm).catch(() => failureCount++);
+      await new Promise(setImmediate);
+    }
+  };
+  const pollers = Array.from({ length: 100 }, poll);
+  await expect.poll(() => failureCount).toBeGreaterThan(100);
+  await network.settle();
+  isPolling = false;
+  await Promise.all(pollers);
+});

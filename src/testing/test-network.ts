@@ -5,7 +5,7 @@ import type { AskOptions, Question } from "../core/question.ts";
 import type { Patience } from "../core/queue.ts";
 import { systemClock } from "../io/clock.ts";
 import { afterMicrotasks, areTimersFake, nextTask } from "../io/fake-timers.ts";
-import { delayedFailureCount } from "../io/retry-brake.ts";
+import { withLooseBrake } from "../io/retry-brake.ts";
 import { checkPlexusOptions } from "../plexus/options.ts";
 import { Plexus, type PlexusOptions } from "../plexus/plexus.ts";
 import type { PlexusSynapse } from "../plexus/plexus-synapse.ts";
@@ -73,13 +73,11 @@ export class TestNetwork implements AsyncDisposable {
    *   without `await` has produced since the last call.
    */
   async settle(): Promise<void> {
-    let delayedCount: number;
-    do {
-      delayedCount = delayedFailureCount();
+    await withLooseBrake(async () => {
       // Two tasks enclose a round of immediates, in which an ignored `transmit` reports its failure.
       await nextTask();
       await nextTask();
-    } while (delayedFailureCount() > delayedCount);
+    });
     const failure = this.#failure;
     this.#failure = undefined;
     if (failure !== undefined) throw failure.cause;

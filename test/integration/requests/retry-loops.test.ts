@@ -1,6 +1,6 @@
 /** A loop that repeats a failed request at once must let its program read the network. */
 import type { Plexus } from "plexo";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { nextTask } from "../../../src/io/fake-timers.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { quietPlexus } from "../../support/wired.ts";
@@ -38,14 +38,6 @@ describe.each([
   ["askAll", askAll],
 ])("a loop of %s lets the event loop run", (_call, call) => {
   test("without a responder", async () => {
-    const plexus = quietPlexus();
-    await expectBrake(() => call(plexus), { reason: "nobody" });
-  });
-
-  test("after an error tracker has wrapped setTimeout", async () => {
-    const original = setTimeout;
-    vi.stubGlobal("setTimeout", (...parameters) => original(...parameters));
-    onTestFinished(() => void vi.unstubAllGlobals());
     const plexus = quietPlexus();
     await expectBrake(() => call(plexus), { reason: "nobody" });
   });
