@@ -214,9 +214,10 @@ test("states stay fresh and requests work after the fake time has advanced", asy
 test("settle ends beside pollers whose requests keep failing", async () => {
   await using network = new TestNetwork();
   const office = await network.join();
-  let [isPolling, failureCount] = [true, 0];
+  const polling = new AbortController();
+  let failureCount = 0;
   const poll = async () => {
-    while (isPolling) {
+    while (!polling.signal.aborted) {
       await office.ask(SetTarget, warm).catch(() => failureCount++);
       await new Promise(setImmediate);
     }
@@ -224,6 +225,6 @@ test("settle ends beside pollers whose requests keep failing", async () => {
   const pollers = Array.from({ length: 100 }, poll);
   await expect.poll(() => failureCount).toBeGreaterThan(100);
   await network.settle();
-  isPolling = false;
+  polling.abort();
   await Promise.all(pollers);
 });
