@@ -137,12 +137,14 @@ describe.each(Object.keys(timers))("with %s", (kind) => {
     await expect(office.ask(SetTarget, warm)).rejects.toMatchObject({ reason: "nobody" });
   });
 
-  test("settle waits for a long series of failed requests", async () => {
-    let failureCount = 0;
-    office.react(Temperature, () => office.ask(SetTarget, warm).catch(() => failureCount++));
+  test.each(["settle", "join", "close"])("%s waits for many failed requests", async (method) => {
+    const reasons = [];
+    office.react(Temperature, () =>
+      office.ask(SetTarget, warm).catch(({ reason }) => reasons.push(reason)),
+    );
     for (let count = 0; count < 500; count++) await cellar.transmit(Temperature, warm);
-    await network.settle();
-    expect(failureCount).toBe(500);
+    await network[method]();
+    expect(reasons).toEqual(Array(500).fill("nobody"));
   });
 
   test("a streamed reply arrives whole", async () => {

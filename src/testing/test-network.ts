@@ -60,9 +60,11 @@ export class TestNetwork implements AsyncDisposable {
     const plexus = new TestPlexus(completed, this.#keys);
     this.#hub.infuse(plexus);
     this.#members.push(plexus);
-    // An import takes real time, which a test with fake timers could not wait for.
-    await Promise.all([this.#hub.preload(), plexus.preload()]);
-    await nextTask();
+    await withLooseBrake(async () => {
+      // An import takes real time, which a test with fake timers could not wait for.
+      await Promise.all([this.#hub.preload(), plexus.preload()]);
+      await nextTask();
+    });
     return plexus;
   }
 
@@ -98,7 +100,7 @@ export class TestNetwork implements AsyncDisposable {
   }
 
   async #close(): Promise<void> {
-    await nextTask();
+    await withLooseBrake(nextTask);
     await Promise.all(this.#members.map(closePlexus));
     await closePlexus(this.#hub);
   }
