@@ -449,3 +449,24 @@ test.for([
   const check = checks["a recording counts its gaps"];
   expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
 });
+
+test.for([
+  ["has the mean of each unit", {}, 0],
+  ["only holds the value of one unit", { hasMessage: false, count: 1, mean: undefined }, 0],
+  ["has a mean across the units", { mean: 1.5 }, 1],
+  ["lacks a mean", { mean: undefined }, 1],
+  ["counts a message too few", { count: 1 }, 2],
+  ["counts a message too many", { count: 3 }, 2],
+])("the brewery test judges an interval with two units that %s", ([, facts, findingCount]) => {
+  const { hasMessage, count, mean } = { hasMessage: true, count: 2, mean: 1, ...facts };
+  const { history, byReader, exportRow, item } = scene();
+  const row = { ...item(1), sender: "sender", timeMs: 10_000, count };
+  exportRow(hasMessage ? 11 : 9, 1);
+  exportRow(12, 2, { unit: undefined });
+  if (!hasMessage)
+    byReader("averaged", 0, { ...row, timeMs: 0, count: 1, mean: 1, min: 1, max: 1 });
+  byReader("averaged", 0, { ...row, mean, min: 1, max: 1 });
+  byReader("averaged", 0, { ...row, unit: undefined, mean: 2, min: 2, max: 2 });
+  const check = checks["an exported mean is that of one sender, key, unit and interval"];
+  expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(findingCount);
+});

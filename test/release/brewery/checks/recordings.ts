@@ -130,6 +130,9 @@ export const recordingChecks: Checks = {
       const numbers = history.all("exported").filter(({ value }) => typeof value === "number");
       const [series, sources] = [groupBy(numbers, seriesOf), groupBy(numbers, idOf)];
       const means = groupBy(history.all("averaged"), idOf);
+      // A row has columns for each unit, but one count. A message whose schema is missing has no unit.
+      const rowIdOf = (row: Where & Row) => idOf({ ...row, unit: undefined });
+      const counted = groupBy(numbers, rowIdOf);
       // Another check compares these rows with the truth.
       const numberOf = ({ value }: Item) => Number(value);
       for (const id of new Set([...sources.keys(), ...means.keys()])) {
@@ -137,17 +140,25 @@ export const recordingChecks: Checks = {
         const messages = all.filter(({ isSnapshot }) => !isSnapshot);
         // After a step of the clock, an interval can have several rows, and one may show a snapshot.
         if (rows.length > 1 && messages.length < all.length) continue;
+        const others =
+          (rows[0] && counted.get(rowIdOf(rows[0]))?.filter((at) => idOf(at) !== id)) ?? [];
+        // Nothing shows which of several rows has counted a message with another unit.
+        if (rows.length > 1 && others.length > 0) continue;
         const values = all.map(numberOf);
         // A snapshot counts if it has overtaken its message or stands alone, unless it is stale.
         let choices = [messages.map(numberOf)];
         for (const snapshot of all.filter(({ isSnapshot }) => isSnapshot))
           choices = choices.flatMap((choice) => [choice, [...choice, numberOf(snapshot)]]);
-        const total = rows.reduce((sum, { count, mean = 0 }) => sum + count * mean, 0);
-        const isMeanRight = choices.some(
-          (choice) =>
-            rows.reduce((sum, { count }) => sum + count, 0) === choice.length &&
-            Math.abs(choice.reduce((sum, value) => sum + value, -total)) < 1e-6,
-        );
+        const otherCountMin = others.filter(({ isSnapshot }) => !isSnapshot).length;
+        const isMeanRight = choices.some((choice) => {
+          const otherCount = rows.reduce((sum, { count }) => sum + count, 0) - choice.length;
+          if (otherCount < otherCountMin || otherCount > others.length) return false;
+          const total = rows.reduce(
+            (sum, { count, mean = 0 }) => sum + (count - otherCount) * mean,
+            0,
+          );
+          return Math.abs(choice.reduce((sum, value) => sum + value, -total)) < 1e-6;
+        });
         const areStatsRight = rows.every(({ min, max, weighted = min, ...row }) => {
           const own = series.get(seriesOf(row))?.map(numberOf) ?? [];
           return own.includes(min) && own.includes(max) && min <= weighted && weighted <= max;
