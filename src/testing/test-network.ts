@@ -70,7 +70,8 @@ export class TestNetwork implements AsyncDisposable {
 
   /**
    * Resolves when the programs have done all work that needs neither a timer nor I/O. It does not
-   * advance fake timers.
+   * advance fake timers. With real timers, it may resolve early after about 5,000 failed requests
+   * in a row, so that an endless retry loop cannot block it.
    * @throws (rejects) the first error that a reactant, a listener of a state or a `transmit`
    *   without `await` has produced since the last call.
    */
