@@ -370,8 +370,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
 
   #arrived(envelope: EnvelopeReader, link: PairLink): Wait {
     if (!this.#firstUse.hasBegun) return this.#arrivedEarly(envelope, link);
-    const id = link.isPlexoPeer && envelope.labelled ? envelope : undefined;
-    return this.arrivedBytes(envelope.topic, envelope.payload, id);
+    return this.arrivedBytes(envelope.topic, envelope.payload, undefined);
   }
 
   /**

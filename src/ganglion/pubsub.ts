@@ -77,9 +77,9 @@ export class PubSubGanglion extends PublishingGanglion {
     });
     this.#remotePublishers = new RemotePublishers(sourceOptions, {
       isItself: (link) => this.isItself(link),
-      arrived: (link, topic, payload, id) => {
+      arrived: (link, topic, payload) => {
         this.#lastLink = link;
-        return this.arrivedBytes(topic, payload, id);
+        return this.arrivedBytes(topic, payload, undefined);
       },
       arrivedCompact: (link, message) => {
         this.#lastLink = link;

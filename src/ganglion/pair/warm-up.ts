@@ -15,7 +15,6 @@ import type { Connection } from "../../io/connection.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
 import { SendBuffer } from "../../io/send-buffer.ts";
 import { Plexus } from "../../plexus/plexus.ts";
-import { compactVersion } from "../../protocol/compact/form.ts";
 import { TopicNumbering } from "../../protocol/compact/topic.ts";
 import { Span } from "../../protocol/span.ts";
 import { shortHeadByteCount } from "../../protocol/zmtp/frame.ts";
@@ -58,7 +57,7 @@ const bytesMax = 1_000;
 const peer: Peer = {
   revision: "3.1",
   socketType: "PAIR",
-  plexo: { version: "", instanceId: "", messageBytesMax: bytesMax, compactVersion },
+  plexo: { version: "", instanceId: "", messageBytesMax: bytesMax },
   metadata: new Map(),
 };
 

@@ -1,8 +1,6 @@
 /** A subscriber's connection to one publisher. */
 
-import type { Label } from "../../core/impulse-id.ts";
 import type { Connection } from "../../io/connection.ts";
-import type { SendBuffer } from "../../io/send-buffer.ts";
 import { CompactReader } from "../../protocol/compact/reader.ts";
 import type { Span } from "../../protocol/span.ts";
 import type { ZmtpRevision } from "../../protocol/zmtp/greeting.ts";
@@ -20,10 +18,10 @@ import type { PubSubSynapse } from "./synapse.ts";
 
 export interface PublisherLinkOwner extends WireLinkOwner, CompactReceiver<PublisherLink> {
   /**
-   * Delivers a message from `link`. The next call overwrites the objects `topic` and `id`.
+   * Delivers a message from a non-plexo publisher. The next call overwrites the object `topic`.
    * @throws {PeerError} if the message turns out to be malformed.
    */
-  arrived(link: WireLink, topic: Span, payload: Uint8Array, id: Label | undefined): Wait;
+  arrived(link: WireLink, topic: Span, payload: Uint8Array): Wait;
 }
 
 /** Maximum bytes of unsent subscriptions, not counting the initial ones. */
@@ -33,18 +31,13 @@ export class PublisherLink extends WireLink implements TopicMessageSink {
   readonly #owner: PublisherLinkOwner;
   /** The synapses of the topics that the publisher has numbered. */
   readonly synapses: NumberedSynapses<PubSubSynapse> = new NumberedSynapses();
-  #reader: TopicMessageReader | undefined;
+  readonly #reader = new TopicMessageReader(this);
   readonly #message = new CompactReader();
   #pendingBytesMax = unreadBytesMax;
 
   constructor(connection: Connection, owner: PublisherLinkOwner) {
     super(connection, owner);
     this.#owner = owner;
-  }
-
-  override ready(peer: Peer, output: SendBuffer): void {
-    this.#reader = new TopicMessageReader(this, peer.plexo !== undefined);
-    super.ready(peer, output);
   }
 
   /** Sends the initial subscriptions, without a limit on their length. Call it once, after `ready`. */
@@ -64,15 +57,9 @@ export class PublisherLink extends WireLink implements TopicMessageSink {
     this.#send(encodeCancel(prefix, this.#revision));
   }
 
-  /** Called by the connection; see `FrameHandler`. */
-  triple(topic: Span, payload: Span, id: Span): boolean {
-    if (!this.isReceiving || this.isCompact) return false;
-    return this.#reader?.triple(topic, payload, id) ?? false;
-  }
-
   protected override receive(body: Span, more: boolean): void {
-    if (this.isCompact) this.receiveCompact(body, more, this.#message, this.#owner);
-    else this.#reader?.frame(body, more);
+    if (this.isPlexoPeer) this.receiveCompact(body, more, this.#message, this.#owner);
+    else this.#reader.frame(body, more);
   }
 
   /**
@@ -94,11 +81,11 @@ export class PublisherLink extends WireLink implements TopicMessageSink {
 
   // Called by the reader.
 
-  message(topic: Span, payload: Uint8Array, id: Label | undefined): void {
+  message(topic: Span, payload: Uint8Array): void {
     this.countReceived();
     let wait: Wait;
     try {
-      wait = this.#owner.arrived(this, topic, payload, id);
+      wait = this.#owner.arrived(this, topic, payload);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
       this.dropMalformed(cause);

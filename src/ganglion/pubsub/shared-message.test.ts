@@ -13,32 +13,22 @@ const owner = {
   report: () => {},
 };
 const synapse = new PubSubSynapse("a", undefined, owner);
-const idFrame = "00118899aabbccddeeff000000000000000507";
 
 function impulseOf(hex: string): Impulse {
   return Impulse.ofBytes(synapse.topic, bytesOf(hex));
 }
 
-test("subscribers with and without ids get the right bytes, in any order", () => {
-  const shared = new SharedMessage();
-  const impulse = impulseOf("bbcc");
-  for (const id of [someId, undefined, undefined, someId]) {
-    const expected = id === undefined ? "0002bbcc" : `0102bbcc${idFrame}`;
-    expect(hexOf(shared.bytesOf(synapse, impulse, id))).toBe(`010161${expected}`);
-  }
-});
-
 test("each message has its own bytes, with any length compared to the last one", () => {
   const shared = new SharedMessage();
   const payloads = ["bb", "bbccdd", "", "ee", "ff", "aabbccdd"];
-  const written = payloads.map((hex) => hexOf(shared.bytesOf(synapse, impulseOf(hex), undefined)));
+  const written = payloads.map((hex) => hexOf(shared.bytesOf(synapse, impulseOf(hex))));
   expect(written).toEqual(payloads.map((hex) => `010161000${hex.length / 2}${hex}`));
 });
 
 test("a message is written once, until it is forgotten", () => {
   const shared = new SharedMessage();
   const impulse = impulseOf("bb");
-  const next = (): string => hexOf(shared.bytesOf(synapse, impulse, undefined));
+  const next = (): string => hexOf(shared.bytesOf(synapse, impulse));
   const first = next();
   // Seen only by who reads the payload anew.
   impulse.bytes[0] = 0xcc;

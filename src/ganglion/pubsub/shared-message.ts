@@ -1,7 +1,6 @@
 /** Frames a message once, so that it can be copied to several subscribers. */
 
 import type { Impulse } from "../../core/impulse.ts";
-import type { Label } from "../../core/impulse-id.ts";
 import { fieldsOf } from "../../core/metadata-fields.ts";
 import { Chunk, noChunk } from "../../protocol/chunk.ts";
 import type { CompactTopic } from "../../protocol/compact/topic.ts";
@@ -11,19 +10,16 @@ import type { PubSubSynapse } from "./synapse.ts";
 
 /** A publisher reuses one instance for all its messages. */
 export class SharedMessage {
-  readonly #labelled = new WrittenMessage();
   readonly #plain = new WrittenMessage();
   readonly #numbered = new WrittenMessage();
 
   /**
    * All frames of the message. They are rewritten only if the last call was for another message.
    * Copy them immediately: the next message overwrites them.
-   * @param id The impulse's id, or undefined for a subscriber that gets no ids.
    */
-  bytesOf(synapse: PubSubSynapse, impulse: Impulse, id: Label | undefined): Uint8Array {
-    const written = id === undefined ? this.#plain : this.#labelled;
-    if (written.impulse !== impulse) written.write(synapse.topicBytes, impulse, id);
-    return written.bytes;
+  bytesOf(synapse: PubSubSynapse, impulse: Impulse): Uint8Array {
+    if (this.#plain.impulse !== impulse) this.#plain.write(synapse.topicBytes, impulse);
+    return this.#plain.bytes;
   }
 
   /** Like `bytesOf`, in the compact form, for subscribers that know the topic's number. */
@@ -34,7 +30,6 @@ export class SharedMessage {
 
   /** Releases the impulse and its value when all subscribers have the message. */
   forget(): void {
-    this.#labelled.impulse = undefined;
     this.#plain.impulse = undefined;
     this.#numbered.impulse = undefined;
   }
@@ -46,10 +41,10 @@ class WrittenMessage {
   /** The part of the memory that is in use. */
   bytes: Uint8Array = this.#memory.bytes;
 
-  write(topic: Uint8Array, impulse: Impulse, id: Label | undefined): void {
+  write(topic: Uint8Array, impulse: Impulse): void {
     const payload = impulse.bytes;
-    this.#makeRoom(topicMessageByteCount(topic, payload.length, id !== undefined));
-    writeTopicMessage(this.#memory, 0, topic, payload, id);
+    this.#makeRoom(topicMessageByteCount(topic, payload.length));
+    writeTopicMessage(this.#memory, 0, topic, payload);
     this.impulse = impulse;
   }
 

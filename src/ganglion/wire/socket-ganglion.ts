@@ -11,7 +11,6 @@ import { completeBackOff } from "../../io/back-off.ts";
 import type { CloseReason } from "../../io/connection.ts";
 import type { ConnectorOptions } from "../../io/connector.ts";
 import { checkListenerOptions, type ListenerOptions } from "../../io/listener.ts";
-import { compactVersion } from "../../protocol/compact/form.ts";
 import type { CompactReader } from "../../protocol/compact/reader.ts";
 import { decodeTopic } from "../../protocol/decode-topic.ts";
 import type { Span } from "../../protocol/span.ts";
@@ -129,7 +128,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
     const ids = { nodeId: this.junction?.nodeId, ganglionId: this.instanceId };
     const { messageBytesMax } = this;
     const { watches } = this.junction ?? {};
-    return { version, instanceId: formatInstanceId(ids), messageBytesMax, compactVersion, watches };
+    return { version, instanceId: formatInstanceId(ids), messageBytesMax, watches };
   }
 
   // Control messages.

@@ -1,5 +1,5 @@
 /**
- * The compact form: the single-frame layout of a message between plexo peers that both announce it.
+ * The compact form: the single-frame layout of a message between plexo peers.
  *
  * ```
  * flags    1 byte, see `compactFlags`
@@ -27,14 +27,8 @@ export const compactFlags = {
   fields: 0x10,
 } as const;
 
-/** The highest version of the compact form that this node supports. It is announced in READY. */
+/** The version of the compact form, which a plexo peer announces in READY. */
 export const compactVersion = 2;
-
-/**
- * From this version on, peers exchange call frames, and the commands HOLD and RELEASE. The layout
- * of messages is that of version 1.
- */
-export const callsVersion = 2;
 
 /** The highest topic number: the largest varint of two bytes. */
 export const topicNumberMax: number = 2 ** 14 - 1;

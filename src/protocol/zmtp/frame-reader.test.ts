@@ -123,61 +123,6 @@ describe("RFC 37, Framing: long commands of libzmq 4.3.4, which lack LONG", () =
   });
 });
 
-describe("FrameReader, messages of three short frames", () => {
-  /** What the handler gets of `stream`: each triple in a pair of brackets. */
-  function handedOver(stream: string, cut: number, takesTriples = true): string[] {
-    const rules = new FrameRules(100);
-    rules.allowMessages(3);
-    const calls: string[] = [];
-    const reader = new FrameReader(
-      {
-        frame: (body, flags) => void calls.push(`${flags} ${hexOf(body.bytes)}`),
-        triple: (...frames) => {
-          if (takesTriples) calls.push(`(${frames.map((body) => hexOf(body.bytes)).join(" ")})`);
-          return takesTriples;
-        },
-      },
-      rules,
-    );
-    for (const piece of slices(bytesOf(stream), [cut])) reader.push(piece);
-    return calls;
-  }
-
-  const message = "0101aa" + "0100" + "0002bbcc";
-
-  test("are delivered together if they are in one chunk", () => {
-    expect(handedOver(message + message, 100)).toEqual(["(aa  bbcc)", "(aa  bbcc)"]);
-    for (let cut = 1; cut < message.length / 2; cut++) {
-      expect(handedOver(message, cut)).toEqual(["1 aa", "1 ", "0 bbcc"]);
-    }
-  });
-
-  test("are delivered one by one if the handler refuses them together", () => {
-    expect(handedOver(message + message, 100, false)).toEqual([
-      "1 aa",
-      "1 ",
-      "0 bbcc",
-      "1 aa",
-      "1 ",
-      "0 bbcc",
-    ]);
-  });
-
-  test("do not include messages of two frames, or with a long frame", () => {
-    expect(handedOver("0101aa" + "0001bb" + "0001cc", 100)).toEqual(["1 aa", "0 bb", "0 cc"]);
-    expect(handedOver("0101aa" + "030000000000000001bb" + "0001cc", 100)).toEqual([
-      "1 aa",
-      "3 bb",
-      "0 cc",
-    ]);
-  });
-
-  test("have the same limit as others", () => {
-    expect(() => handedOver("0101aa" + "0104bbbbbbbb" + "0001cc", 100)).toThrow(/at most 3/);
-    expect(() => handedOver("0101aa" + "0101bb" + "0004cccccccc", 100)).toThrow(/at most 3/);
-  });
-});
-
 describe("FrameReader, pausing", () => {
   test("if the handler pauses it, it delivers nothing more until resumed, then the rest in order", () => {
     const { reader, frames } = readerOf(({ reader: paused }) => paused.pause());

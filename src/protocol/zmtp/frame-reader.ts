@@ -3,7 +3,6 @@ import { Chunk } from "../chunk.ts";
 import { Span } from "../span.ts";
 import {
   type FrameRules,
-  frameFlags,
   frameHeadByteCountByFlags,
   readBodyByteCount,
   shortHeadByteCount,
@@ -19,11 +18,6 @@ export interface FrameHandler {
    *   `FrameRules.repairCommandFlags`).
    */
   frame(body: Span, flags: number): void;
-  /**
-   * Fast path: receives a whole message of three short frames.
-   * @returns False to receive the frames one by one through `frame` instead.
-   */
-  triple?(first: Span, second: Span, third: Span): boolean;
 }
 
 /**
@@ -41,8 +35,6 @@ export class FrameReader {
   #queuedChunks: Uint8Array[] = [];
   #partial: PartialFrame | undefined;
   readonly #body = new Span();
-  readonly #second = new Span();
-  readonly #third = new Span();
   #paused = false;
   #reading = false;
   /** A stopped reader is also paused, so that the loop checks only one flag. */
@@ -141,42 +133,12 @@ export class FrameReader {
         // Fast path for nearly all frames. One check instead of several saves a tenth of the time
         // for a short message.
         if (end <= length && this.#rules.acceptsShortFrame(flags, end - bodyAt)) {
-          const isTaken = flags === frameFlags.more && this.#deliverTriple(chunk, bodyAt, end);
-          if (!isTaken) this.#deliver(chunk, bodyAt, end, flags);
+          this.#deliver(chunk, bodyAt, end, flags);
           continue;
         }
       }
       this.#readFrame(chunk);
     }
-  }
-
-  /**
-   * plexo publishers send messages of three frames. Delivering three short frames in one call saves
-   * a subscriber a tenth of the time per message (Node 20).
-   * @returns False if this is not such a message, it is incomplete, or the handler declines it.
-   */
-  #deliverTriple(chunk: Chunk, firstAt: number, firstEnd: number): boolean {
-    const secondEnd = this.#shortFrameEnd(chunk.bytes, firstEnd, frameFlags.more);
-    if (secondEnd === undefined) return false;
-    const thirdEnd = this.#shortFrameEnd(chunk.bytes, secondEnd, 0);
-    if (thirdEnd === undefined) return false;
-    this.#at = thirdEnd;
-    this.#body.move(chunk, firstAt, firstEnd);
-    this.#second.move(chunk, firstEnd + shortHeadByteCount, secondEnd);
-    this.#third.move(chunk, secondEnd + shortHeadByteCount, thirdEnd);
-    return this.#handler.triple?.(this.#body, this.#second, this.#third) ?? false;
-  }
-
-  /**
-   * The end of the short frame at `at`; undefined if the frame has other flags or is incomplete.
-   */
-  #shortFrameEnd(bytes: Uint8Array, at: number, flags: number): number | undefined {
-    const bodyAt = at + shortHeadByteCount;
-    if (bodyAt > bytes.length || bytes[at] !== flags) return undefined;
-    // "as": both octets of the header have arrived.
-    const end = bodyAt + (bytes[at + 1] as number);
-    const isTaken = end <= bytes.length && this.#rules.acceptsShortFrame(flags, end - bodyAt);
-    return isTaken ? end : undefined;
   }
 
   /** Reads a frame of any length, which may be incomplete. */

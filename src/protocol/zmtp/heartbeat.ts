@@ -40,7 +40,7 @@ export interface HeartbeatSink {
 
 /**
  * The longest PING interval to a plexo peer while reading is paused. A paused session answers no
- * PINGs, and a bound pair of plexo 0.1.0 gives its slot to a new peer after a second of silence.
+ * PINGs, so its own PINGs must show the peer that it is alive.
  */
 const suspendedIntervalMs = 500;
 /** With a timeout of fewer intervals, a PING that follows a skipped one would have too little time. */

@@ -14,15 +14,17 @@ function property(name: string, value: string): string {
   return `${name.length.toString(16).padStart(2, "0")}${textHex(name)}${size}${textHex(value)}`;
 }
 
+const compact = property("X-Plexo-Compact", "2");
+
 function identityIn(value: string): unknown {
-  return plexoIdentity(parseMetadata(bytesOf(property("X-Plexo", value))));
+  return plexoIdentity(parseMetadata(bytesOf(property("X-Plexo", value) + compact)));
 }
 
 describe("RFC 37, Connection Metadata", () => {
   test("Socket-Type comes first, and X-Plexo with version and instance id if there is one", () => {
     expect(hexOf(encodeMetadata("PAIR", undefined))).toBe(property("Socket-Type", "PAIR"));
     expect(hexOf(encodeMetadata("PUB", { version: "1", instanceId: "00ff" }))).toBe(
-      property("Socket-Type", "PUB") + property("X-Plexo", "1/00ff"),
+      property("Socket-Type", "PUB") + property("X-Plexo", "1/00ff") + compact,
     );
   });
 
@@ -78,19 +80,19 @@ describe("X-Plexo", () => {
     expect(plexoIdentity(parseMetadata(metadata))).toEqual(ours);
     expect(hexOf(metadata)).toContain(property("X-Plexo-Message-Max", "67108864"));
     for (const value of ["", "0", "-1", "1e9", "1 MiB", "9".repeat(16)]) {
-      const odd = property("X-Plexo", "1/9af3") + property("X-Plexo-Message-Max", value);
+      const odd = property("X-Plexo", "1/9af3") + property("X-Plexo-Message-Max", value) + compact;
       const identity = { version: "1", instanceId: "9af3" };
       expect(plexoIdentity(parseMetadata(bytesOf(odd)))).toEqual(identity);
     }
   });
 
-  test("the version of the compact form is read back, too, unless it is no number", () => {
-    const ours = { version: "1", instanceId: "9af3", compactVersion: 1 };
-    const metadata = encodeMetadata("PAIR", ours);
-    expect(plexoIdentity(parseMetadata(metadata))).toEqual(ours);
-    expect(hexOf(metadata)).toContain(property("X-Plexo-Compact", "1"));
-    const odd = property("X-Plexo", "1/9af3") + property("X-Plexo-Compact", "yes");
-    expect(plexoIdentity(parseMetadata(bytesOf(odd)))?.compactVersion).toBeUndefined();
+  test("a peer without the compact form is not a plexo peer", () => {
+    const named = property("X-Plexo", "1/9af3");
+    expect(plexoIdentity(parseMetadata(bytesOf(named)))).toBeUndefined();
+    const versions = ["yes", "1", "2", "3"].filter((version) =>
+      plexoIdentity(parseMetadata(bytesOf(named + property("X-Plexo-Compact", version)))),
+    );
+    expect(versions).toEqual(["2", "3"]);
   });
 
   test("values that could not be read again are refused", () => {

@@ -5,6 +5,7 @@
  */
 import { PeerError, UsageError } from "../../util/errors.ts";
 import { readUint32, writeUint32 } from "../big-endian.ts";
+import { compactVersion } from "../compact/form.ts";
 import { asciiBytes, asciiText } from "./ascii.ts";
 import { joinBytes } from "./join-bytes.ts";
 
@@ -12,24 +13,16 @@ import { joinBytes } from "./join-bytes.ts";
 export type Metadata = ReadonlyMap<string, Uint8Array>;
 
 /**
- * The properties that plexo peers exchange: `X-Plexo: <version>/<instance id>`, by which they
- * recognise each other, `X-Plexo-Message-Max`, `X-Plexo-Compact` and `X-Plexo-Watches`.
+ * The properties that plexo peers exchange: `X-Plexo: <version>/<instance id>` and `X-Plexo-Compact`,
+ * by which they recognise each other, `X-Plexo-Message-Max` and `X-Plexo-Watches`.
  */
 export interface PlexoIdentity {
   /** Version of the protocol between plexo peers. Visible ASCII without `/` and `?`. */
   readonly version: string;
   /** Changes at every start. Visible ASCII without `/` and `?`. */
   readonly instanceId: string;
-  /**
-   * The longest message frame body that the peer accepts, in bytes. Undefined if the peer does not
-   * announce it, like plexo 0.1.0.
-   */
+  /** The longest message frame body that the peer accepts, in bytes. Undefined for no limit. */
   readonly messageBytesMax?: number;
-  /**
-   * The version of the compact form that the peer supports. If both peers support one, they use the
-   * lower version for all messages. Undefined if the peer supports none, like plexo 0.1.0.
-   */
-  readonly compactVersion?: number;
   /** Set if the peer is a passive observer, which senders need not wait for. */
   readonly watches?: Watching | undefined;
 }
@@ -64,9 +57,7 @@ export function encodeMetadata(socketType: string, plexo: PlexoIdentity | undefi
     if (plexo.messageBytesMax !== undefined) {
       properties.push(encodeProperty(messageMaxProperty, asciiBytes(`${plexo.messageBytesMax}`)));
     }
-    if (plexo.compactVersion !== undefined) {
-      properties.push(encodeProperty(compactProperty, asciiBytes(`${plexo.compactVersion}`)));
-    }
+    properties.push(encodeProperty(compactProperty, asciiBytes(`${compactVersion}`)));
     if (plexo.watches !== undefined) {
       properties.push(encodeProperty(watchesProperty, asciiBytes(plexo.watches)));
     }
@@ -125,18 +116,17 @@ export function checkPlexoIdentity({ version, instanceId }: PlexoIdentity): void
   );
 }
 
-/** Returns undefined for a non-plexo peer, or if `X-Plexo` has an unknown format. */
+/** Returns undefined for a non-plexo peer: one without a valid `X-Plexo`, or without the compact form. */
 export function plexoIdentity(metadata: Metadata): PlexoIdentity | undefined {
   const match = /^([^/? ]+)\/([^/? ]+)$/.exec(propertyText(metadata, plexoProperty) ?? "");
   const [, version, instanceId] = match ?? [];
   if (version === undefined || instanceId === undefined) return undefined;
+  if ((positiveIntegerOf(metadata, compactProperty) ?? 0) < compactVersion) return undefined;
   const messageBytesMax = positiveIntegerOf(metadata, messageMaxProperty);
-  const compactVersion = positiveIntegerOf(metadata, compactProperty);
   return {
     version,
     instanceId,
     ...(messageBytesMax !== undefined && { messageBytesMax }),
-    ...(compactVersion !== undefined && { compactVersion }),
     ...watchingOf(propertyText(metadata, watchesProperty)),
   };
 }

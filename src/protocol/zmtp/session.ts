@@ -1,7 +1,7 @@
 /** The ZMTP 3.1 or 3.0 protocol on one connection, from greeting to close, without any I/O. */
 import { PeerError, TransportError } from "../../util/errors.ts";
 import { checkPositive } from "../check-positive.ts";
-import { callsVersion, compactHeadBytesMax } from "../compact/form.ts";
+import { compactHeadBytesMax } from "../compact/form.ts";
 import { mayOvertake } from "../requests/control-priority.ts";
 import type { Span } from "../span.ts";
 import {
@@ -192,7 +192,7 @@ export class Session implements FrameHandler {
   /**
    * From now on `pause` holds back only the frames that must stay in order, so that replies still
    * arrive. The session buffers the held frames, and sends HOLD to stop the peer's messages. Only
-   * for peers that support `callsVersion`.
+   * for plexo peers.
    * @throws {PeerError} like `receive`.
    */
   readAhead(nowMs: number): void {
@@ -341,12 +341,6 @@ export class Session implements FrameHandler {
     }
   }
 
-  /** Called by the frame reader. Encrypted frames must be decrypted one by one. */
-  triple(first: Span, second: Span, third: Span): boolean {
-    if (this.#cipher !== undefined) return false;
-    return this.#messages?.triple?.(first, second, third) ?? false;
-  }
-
   #receiveFrame(body: Span, flags: number): void {
     if ((flags & frameFlags.command) === 0) {
       const more = (flags & frameFlags.more) !== 0;
@@ -408,7 +402,7 @@ export class Session implements FrameHandler {
     const hasHeartbeat = isPlexoPeer || heartbeatWith !== "ours";
     this.#heartbeat.start(hasHeartbeat ? heartbeat : undefined, isPlexoPeer, this.#nowMs);
     this.#cipher = this.#handshake.cipher;
-    this.#allowMessages();
+    this.#allowMessages(isPlexoPeer);
     const messages = this.#sink.ready(peer, this.#cipher);
     if (this.#isPublisher) this.#subscriptions = new SubscriptionReader(this.#sink);
     this.#messages = this.#subscriptions ?? messages;
@@ -418,21 +412,18 @@ export class Session implements FrameHandler {
     return this.#options.socketType === "PUB";
   }
 
-  #allowMessages(): void {
+  #allowMessages(isPlexoPeer: boolean): void {
     // An encrypted frame must be decrypted as a whole, so a PUB cannot skip the long ones.
     const keepsAll = !this.#isPublisher || this.#cipher !== undefined;
     const bytesMaxDefault = this.#isPublisher && keepsAll ? commandBytesMax : bodyBytesMaxDefault;
     // A connect-only subscriber sends its requests to the publisher as commands.
-    const takesCalls = (this.#peer?.plexo?.compactVersion ?? 0) >= callsVersion;
-    const callBytesMax = takesCalls ? this.#options.plexo?.messageBytesMax : undefined;
+    const callBytesMax = isPlexoPeer ? this.#options.plexo?.messageBytesMax : undefined;
     const bytesMax = this.#options.bodyBytesMax ?? callBytesMax ?? bytesMaxDefault;
     // In the compact form, the message header shares a frame with the payload.
-    const isCompact =
-      this.#options.plexo?.compactVersion !== undefined && isCompactPeer(this.#peer);
-    const headBytesMax = isCompact ? compactHeadBytesMax : 0;
+    const headBytesMax = isPlexoPeer ? compactHeadBytesMax : 0;
     this.#rules.allowMessages(bytesMax + headBytesMax + (this.#cipher?.addedByteCount ?? 0));
     if (!keepsAll) this.#rules.skipBodiesAbove(commandBytesMax);
-    if (isCompact && (!this.#isPublisher || takesCalls)) this.#rules.allowLongCommands();
+    if (isPlexoPeer) this.#rules.allowLongCommands();
     if (this.#isPublisher) this.#rules.repairCommandFlags();
   }
 
@@ -491,10 +482,6 @@ function overtakes(body: Span, flags: number): boolean {
   if (control !== undefined) return mayOvertake(control);
   const { name } = parseCommand(body.bytes);
   return overtakingCommands.includes(name);
-}
-
-function isCompactPeer(peer: Peer | undefined): boolean {
-  return peer?.plexo?.compactVersion !== undefined;
 }
 
 /**

@@ -43,8 +43,6 @@ export interface MessageSink {
    * @param more True if further frames of the message follow.
    */
   frame(body: Span, more: boolean): void;
-  /** As in `FrameHandler`. */
-  triple?(first: Span, second: Span, third: Span): boolean;
 }
 
 /** Receives a subscriber's subscriptions and cancellations. */

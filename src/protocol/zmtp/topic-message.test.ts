@@ -1,11 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { someId } from "../../../test/support/envelope/ids.ts";
 import { bytesOf, captured, golden, hexOf, textHex } from "../../../test/support/zmtp/recorder.ts";
-import { UsageError } from "../../util/errors.ts";
 import { Chunk } from "../chunk.ts";
-import type { Label } from "../message-id.ts";
 import {
-  idFrameByteCount,
   topicHeadByteCount,
   topicMessageByteCount,
   writeTopicHead,
@@ -13,10 +9,10 @@ import {
 } from "./topic-message.ts";
 
 /** A message written at offset 3, in hex; that nothing around it is touched is checked as well. */
-function written(topic: Uint8Array, payload: Uint8Array, messageId?: Label): string {
-  const byteCount = topicMessageByteCount(topic, payload.length, messageId !== undefined);
+function written(topic: Uint8Array, payload: Uint8Array): string {
+  const byteCount = topicMessageByteCount(topic, payload.length);
   const target = new Uint8Array(3 + byteCount + 2).fill(0xee);
-  writeTopicMessage(new Chunk(target), 3, topic, payload, messageId);
+  writeTopicMessage(new Chunk(target), 3, topic, payload);
   const hex = hexOf(target);
   expect([hex.slice(0, 6), hex.slice(-4)]).toEqual(["eeeeee", "eeee"]);
   return hex.slice(6, -4);
@@ -37,42 +33,24 @@ describe("RFC 37, Messages: what a publisher sends", () => {
     expect(written(topic, new TextEncoder().encode("hé"))).toBe(hex);
   });
 
-  test("an id has a frame of its own, the third", () => {
-    expect(written(bytesOf("aa"), bytesOf("bbcc"), someId)).toBe(
-      "0101aa" + "0102bbcc" + "00118899aabbccddeeff000000000000000507",
-    );
-    expect(idFrameByteCount).toBe(19);
-  });
-
   test("each frame of over 255 bytes has the long form", () => {
     const [long, short] = [new Uint8Array(256), new Uint8Array(255)];
     expect(written(long, short)).toBe(`030000000000000100${hexOf(long)}00ff${hexOf(short)}`);
     expect(written(short, long)).toBe(`01ff${hexOf(short)}020000000000000100${hexOf(long)}`);
-    expect(written(short, long, someId).slice(514, 532)).toBe("030000000000000100");
   });
 
-  test("each of several messages has its own payload, with or without an id", () => {
+  test("the head has the length of the payload", () => {
     const topic = bytesOf("aa");
-    const headOf = (payloadByteCount: number, id?: Label): string => {
+    const headOf = (payloadByteCount: number): string => {
       const target = new Uint8Array(topicHeadByteCount(topic, payloadByteCount));
-      writeTopicHead(new Chunk(target), 0, topic, payloadByteCount, id);
+      writeTopicHead(new Chunk(target), 0, topic, payloadByteCount);
       return hexOf(target);
     };
-    expect(headOf(300, someId)).toBe("0101aa" + "03000000000000012c");
+    expect(headOf(300)).toBe("0101aa" + "02000000000000012c");
     expect(headOf(1)).toBe("0101aa" + "0001");
-    expect(headOf(2, someId)).toBe("0101aa" + "0102");
   });
 
   test("topic and payload may be empty", () => {
     expect(written(new Uint8Array(0), new Uint8Array(0))).toBe("01000000");
-  });
-
-  test("an id out of range throws an error before anything is written", () => {
-    const target = new Uint8Array(40);
-    const topic = bytesOf("aa");
-    expect(() => writeTopicHead(new Chunk(target), 0, topic, 0, { ...someId, hops: 256 })).toThrow(
-      UsageError,
-    );
-    expect(new Set(target)).toEqual(new Set([0]));
   });
 });

@@ -53,7 +53,7 @@ class Owner {
         send: (bytes) => note(`sends ${hexOf(bytes)}`),
         admissionRequested: (peer) => this.#knocks(peer),
         ready: (peer) => {
-          const messages = conversation.socketType === "SUB" ? this.#messagesFrom(peer) : undefined;
+          const messages = conversation.socketType === "SUB" ? this.#newReader() : undefined;
           this.#tell(`ready ${describe(peer)}`);
           return {
             frame: (body, more) => {
@@ -111,13 +111,13 @@ class Owner {
     this.session.pause();
   }
 
-  #messagesFrom({ plexo }: Peer): TopicMessageReader {
+  #newReader(): TopicMessageReader {
     const sink = {
-      message: (topic: Span, payload: Uint8Array, id: unknown) =>
-        this.#note(`message ${hexOf(topic.bytes)} ${hexOf(payload)} ${JSON.stringify(id)}`),
+      message: (topic: Span, payload: Uint8Array) =>
+        this.#note(`message ${hexOf(topic.bytes)} ${hexOf(payload)}`),
       malformed: (cause: Error) => this.#note(`malformed: ${cause.message}`),
     };
-    return new TopicMessageReader(sink, plexo !== undefined);
+    return new TopicMessageReader(sink);
   }
 }
 

@@ -12,6 +12,7 @@ export const commandNames: readonly Uint8Array[] = asciiTokens(
 export const properties: readonly Uint8Array[] = [
   ...asciiTokens("\x0bSocket-Type", "\x08Identity", "\x07X-Plexo", "PAIR", "PUB", "SUB", "XPUB"),
   ...asciiTokens("\x0bSocket-Type\0\0\0\x04PAIR", "\x07X-Plexo\0\0\0\x051/abc"),
+  ...asciiTokens("\x0fX-Plexo-Compact\0\0\0\x012"),
   ...hexTokens("00000000", "00000001", "7fffffff", "ffffffff"),
 ];
 

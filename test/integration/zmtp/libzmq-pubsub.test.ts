@@ -49,7 +49,7 @@ function publish(topic: string, payload: Uint8Array): void {
     // "as": ends that have subscribed are ready.
     const buffer = output as SendBuffer;
     const at = buffer.reserve(topicHeadByteCount(bytes(topic), payload.length));
-    writeTopicHead(buffer.chunk, at, bytes(topic), payload.length, undefined);
+    writeTopicHead(buffer.chunk, at, bytes(topic), payload.length);
     buffer.append(payload);
   }
 }
@@ -247,14 +247,11 @@ describe.each(roles)("a subscriber of ours: %s", (_, meet) => {
   async function met(socket: Socket, type: string): Promise<OurSubscriber> {
     const end = await meet(socket, subscriber);
     const messages = new Mailbox<string[]>();
-    const reader = new TopicMessageReader(
-      {
-        message: (topic, payload) =>
-          messages.put([topic.bytes, payload].map((frame) => textOf(hexOf(frame)))),
-        malformed: (cause) => messages.put([cause.message]),
-      },
-      end.connection.peer?.plexo !== undefined,
-    );
+    const reader = new TopicMessageReader({
+      message: (topic, payload) =>
+        messages.put([topic.bytes, payload].map((frame) => textOf(hexOf(frame)))),
+      malformed: (cause) => messages.put([cause.message]),
+    });
     end.frame = (body, more) => reader.frame(body, more);
     expect(await end.events.take()).toBe(`ready ${type}`);
     return { end, messages };
