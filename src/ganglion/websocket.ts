@@ -255,8 +255,6 @@ export class WebSocketGanglion extends TransportGanglion {
     link.peerId = welcome.server;
     link.nodeId = welcome.isNode ? welcome.server : undefined;
     link.messageBytesMax = welcome.messageBytesMax;
-    link.sendsSchemas = welcome.readsSchemas === true;
-    link.sendsParts = welcome.isExtended === true;
     const notices = this.#earlyNotices?.map((notice) => JSON.stringify(notice));
     this.#earlyNotices = undefined;
     link.connect(socket, welcome.receivedCount, notices);

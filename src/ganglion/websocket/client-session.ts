@@ -187,9 +187,7 @@ export class ClientSession<User> implements WebSocketClient<User> {
     const { link, grant } = this;
     const { messageBytesMax, pingMs } = this.#owner.settings;
     link.remote = remote;
-    link.sendsSchemas = hello.readsSchemas === true;
-    link.sendsParts = hello.isExtended === true;
-    this.control.heartbeats.reset(link.sendsParts);
+    this.control.heartbeats.reset();
     this.#mayHaveLeft = this.#isLeaving = false;
     try {
       const wanted = new Set(hello.subscribe);
@@ -251,9 +249,7 @@ export class ClientSession<User> implements WebSocketClient<User> {
     if (code === closeCodes.protocolError) this.#owner.refused(this.remote, reason);
     // A proxy that reloads sends the same code as a browser that leaves a page.
     this.#mayHaveLeft = code === closeCodes.goingAway;
-    // Earlier releases, which read no parts, do not report that they leave.
-    const hasLeft = this.#isLeaving || (this.#mayHaveLeft && !this.link.sendsParts);
-    if (code === closeCodes.normal || hasLeft) this.end(true);
+    if (code === closeCodes.normal || this.#isLeaving) this.end(true);
     else this.disconnect();
   }
 

@@ -79,8 +79,8 @@ export class ControlGuard {
     return topic === answersTopic ? grant.send.list.length > 0 : grant.receive.has(topic);
   }
 
-  /** The notes of plexo 0.2 name their types in a format that is not checked here. */
-  get #mayUseNotes(): boolean {
+  /** A bridge's letter about recent calls names its topics in a format that is not checked here. */
+  get #hasAllPermissions(): boolean {
     const { send, receive, requests } = this.#owner.grant;
     return [send, receive, requests].every(({ list }) => list.includes(">"));
   }
@@ -106,7 +106,7 @@ export class ControlGuard {
   }
 
   #maySend(message: KeptMessage): boolean {
-    if (isNote(message)) return this.#mayUseNotes;
+    if (isAboutRecentCalls(message)) return this.#hasAllPermissions;
     const { topic } = message;
     return isFromReader(message) ? this.#mayFollow(topic) : this.mayKeep(topic);
   }
@@ -247,7 +247,7 @@ export class ControlGuard {
   }
 
   #mayReceive(message: KeptMessage): boolean {
-    if (isNote(message)) return this.#mayUseNotes;
+    if (isAboutRecentCalls(message)) return this.#hasAllPermissions;
     const { topic } = message;
     return isFromReader(message) ? this.mayKeep(topic) : this.#mayFollow(topic);
   }
@@ -277,7 +277,7 @@ export class ControlGuard {
   }
 }
 
-function isNote(message: KeptMessage): boolean {
+function isAboutRecentCalls(message: KeptMessage): boolean {
   return message.kind === "letter" && directionOf(message) === undefined;
 }
 
@@ -287,7 +287,7 @@ function isFromReader(message: KeptMessage): boolean {
 
 /**
  * What a client declares about a type that it may only read must not affect others. Its schema moves to
- * a member that only diagnoses use, so that tools of earlier releases ignore it too.
+ * a member that only diagnoses use.
  */
 function asReader(description: Readonly<Record<string, unknown>>): object {
   const { kind, topic, notation, text, typeName, descriptorSet } = description;

@@ -30,7 +30,6 @@ export class WithheldHeartbeats {
   #count = 0;
   /** No sender falls silent before this time. */
   #checkAtMs = Number.POSITIVE_INFINITY;
-  #isEnabled = false;
   #isForBridge = false;
 
   constructor(notify: (notice: ServerNotice) => void) {
@@ -38,10 +37,9 @@ export class WithheldHeartbeats {
   }
 
   /** Starts anew, for a new connection. */
-  reset(isEnabled: boolean): void {
+  reset(): void {
     this.#senders.clear();
     this.#count = 0;
-    this.#isEnabled = isEnabled;
     this.#isForBridge = false;
   }
 
@@ -60,7 +58,6 @@ export class WithheldHeartbeats {
 
   /** @returns False if the heartbeat must be sent. */
   withholds(beat: Heartbeat, nowMs: number): boolean {
-    if (!this.#isEnabled) return false;
     const { topic, from, intervalMs, sentAtMs } = beat;
     const transitMs = sentAtMs === undefined ? 0 : Date.now() - sentAtMs;
     const silentAtMs = nowMs + beatsMissedMax * intervalMs;

@@ -31,9 +31,8 @@ export interface Hello extends ClientNotice {
   readonly token?: string | undefined;
   /** From the last `Welcome`; absent at first. */
   readonly epoch?: string | undefined;
-  /** True if the client reads frames in parts, and needs no heartbeats that only repeat themselves. */
+  /** Always true, and not read; see docs/protocols/websocket.md. */
   readonly isExtended?: boolean;
-  /** True if the client reads a schema in the fields of a message, beyond their usual limit. */
   readonly readsSchemas?: boolean;
   readonly receivedCount: number;
 }
@@ -59,9 +58,8 @@ export interface Welcome extends ServerNotice {
   readonly client: string;
   readonly messageBytesMax: number;
   readonly pingMs: number;
-  /** True if the server reads frames in parts. */
-  readonly isExtended?: boolean;
   /** As in the hello. */
+  readonly isExtended?: boolean;
   readonly readsSchemas?: boolean;
   /** The id of the server's outermost plexus, if the client has a user, which only handlers there know. */
   readonly home?: string | undefined;
