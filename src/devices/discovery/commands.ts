@@ -31,7 +31,7 @@ export async function execute(targets: Targets, neuron: Neuron, given: AnyComman
     "fallback" in given
       ? {
           reason: "not-armed",
-          why: "its fallback is not armed: it was sent without FailSafe, or while no adapter replied",
+          why: "its fallback is not armed: it was sent without FailSafe",
         }
       : prepare(targets, neuron, given);
   try {

@@ -175,14 +175,11 @@ export class FailSafe<T extends boolean | number | string> implements Disposable
       if (cause instanceof ClosedError) this.close();
       if (signal.aborted) return this.#status;
       const isUnanswered = cause instanceof NoAnswerError;
-      const why =
-        "no program with ?devices, ?discover or routes replies, or it does not support fallbacks";
+      const why = "no program with ?devices, ?discover or routes replies";
       this.#setStatus("not-armed", isUnanswered ? why : reasonOf(cause));
-      // Only plexo 0.3 executes a plain command with a fallback, so a newer adapter sends no late one.
-      const plain = value === fallback ? { entity, value } : { entity, value, fallback };
-      const needsRest = Boolean(restMs) && value !== fallback;
-      // The status has reported the failure.
-      if (isUnanswered && !needsRest) plexus.transmit(this.#command, plain).catch(() => {});
+      // Only the fallback value is safe without an armed fallback. The status has reported the failure.
+      if (isUnanswered && value === fallback)
+        plexus.transmit(this.#command, { entity, value }).catch(() => {});
     }
     return this.#status;
   }
@@ -224,14 +221,9 @@ export class FailSafe<T extends boolean | number | string> implements Disposable
     else this.#setStatus("not-armed", "the adapter has closed, or cannot be reached");
   }
 
-  #adopt({ status, reason, isResting }: Fallback): void {
+  #adopt({ status, reason }: Fallback): void {
     if (status === "firing" || status === "fired") this.#setStatus(status, reason);
     else if (status !== "armed") this.#setStatus("not-armed", reason);
-    else if (this.#options.restMs && isResting === undefined)
-      this.#setStatus(
-        "not-armed",
-        "the adapter has plexo 0.4, which lacks restMs and sends only the fallback",
-      );
     else this.#setStatus("armed", reason);
   }
 

@@ -13,9 +13,9 @@ export interface Fallback {
   readonly status: string;
   /** Why it is not armed, rests, or has fired. */
   readonly reason?: string | undefined;
-  /** True if the device has not had the wanted value for ten seconds. plexo 0.4 omits it. */
+  /** True if the device has not had the wanted value for ten seconds. */
   readonly isDiffering?: boolean | undefined;
-  /** True while `restMs` holds a command back, or would after `fired`. plexo 0.4 omits it. */
+  /** True while `restMs` holds a command back, or would after `fired`. */
   readonly isResting?: boolean | undefined;
 }
 
@@ -33,7 +33,7 @@ export interface ArmFallback {
   readonly value: string;
   readonly fallback: string;
   readonly restMs?: number | undefined;
-  /** With `restMs`, `value` is the fallback, so that an adapter that knows no rest starts nothing. */
+  /** With `restMs`, this is the wanted value, and `value` repeats the fallback. */
   readonly valueAfterRest?: string | undefined;
 }
 

@@ -24,7 +24,7 @@ export class MqttTopicState {
   readonly isCommand: boolean;
   /** The id of the last published message that was not forwarded. */
   lastSent: Label | undefined;
-  /** True if that message went to the reading topic, which plexo 0.3 does not read. */
+  /** True if that message went to the reading topic, which a program with a route out skips. */
   wasAside = false;
   /** The highest sequence number of each sender, by 53 bits of its origin. */
   #lastSequences: Map<number, number> | undefined;

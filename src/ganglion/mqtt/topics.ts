@@ -59,7 +59,7 @@ export function topicErrorOf(target: TopicPattern): UsageError | undefined {
 /** Begins the topics that plexo itself uses. Not `$plexo`, which the ACL `#` would not permit. */
 const internalStart = "plexo/$";
 export const controlStart: string = `${internalStart}talk/`;
-/** Ends a type's reading topic. plexo 0.3 ignores it, and an ACL for a namespace covers it. */
+/** Ends a type's reading topic. An ACL for a namespace covers it. */
 export const readingSuffix: string = `/${internalStart}reading`;
 
 export class MqttTopics {
