@@ -14,8 +14,6 @@ export type Verdict = "refused" | "partly" | "accepted" | "unknown";
 const countersMs = 600;
 /** After this time, a subscriber that has reported nothing is paused or has a backlog. */
 const verdictMsMax = 5_000;
-/** plexo 0.2 reports further undecodable messages only after ten seconds or more. */
-const promptRefusalsMax = 20;
 /** Limits the waits for verdicts, because each delays the input. */
 const waitsMax = 8;
 
@@ -79,13 +77,8 @@ export class SubscriberModel {
       this.#refusedAtMs ??= elapsedMs;
       return elapsedMs < this.#refusedAtMs + 2 * countersMs ? undefined : "refused";
     }
-    const mayBeSilent = refusedCount >= promptRefusalsMax;
     // The delivered message may be another sender's, so give a refusal time to arrive.
-    if (isDelivered) {
-      if (elapsedMs < countersMs) return undefined;
-      const hasOthers = listener.deliveredCount > this.#deliveredCount + listener.reactantCount;
-      return mayBeSilent && hasOthers ? "unknown" : "accepted";
-    }
+    if (isDelivered) return elapsedMs < countersMs ? undefined : "accepted";
     return elapsedMs < verdictMsMax ? undefined : "unknown";
   }
 

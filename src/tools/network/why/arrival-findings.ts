@@ -60,8 +60,7 @@ function isWrong({ state }: Finding): boolean {
  */
 function isReached(sender: string, node: string, snapshot: TopicSnapshot): boolean {
   const traffic = snapshot.traffic(node);
-  const mayBeOwn =
-    sender !== node && traffic.isSending && !traffic.isLegacy && !traffic.isResponder;
+  const mayBeOwn = sender !== node && traffic.isSending && !traffic.isResponder;
   if (!mayBeOwn) return traffic.isReceiving;
   return traffic.growth(({ activity }) => activity?.receivedCount) > 0;
 }

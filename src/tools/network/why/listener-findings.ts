@@ -5,8 +5,8 @@ import { verdictOf } from "../../../codec/schema-verdict.ts";
 import type { Trouble, TypeListener } from "../network.ts";
 import type { Finding, Obstacles } from "./finding.ts";
 import { isReplying, responderFindings } from "./request-findings.ts";
-import { ageOf, countOf, isRecent, type TopicSnapshot } from "./topic-snapshot.ts";
-import { durationText, type Traffic } from "./traffic.ts";
+import { countOf, isRecent, type TopicSnapshot } from "./topic-snapshot.ts";
+import { durationText } from "./traffic.ts";
 import { troubleFinding } from "./trouble-finding.ts";
 
 /** A reactant that has finished no call for this long is busy. */
@@ -20,9 +20,6 @@ const hangMsMin = 2_000;
 const backlogMin = 10;
 /** After this many failures in a row, a reactant counts as broken. */
 const failingCountMin = 3;
-/** plexo 0.2 reports this many failures immediately, and further ones up to an hour late. */
-const legacyCountMax = 20;
-const legacyDelayMs = 3_600_000;
 
 /** Whether messages arrive now, and are handled without an error. */
 export function isWorking(node: string, snapshot: TopicSnapshot): boolean {
@@ -46,9 +43,7 @@ export function listenerFindings(
       schemaFinding(trouble, listener, snapshot, obstacles) ??
       troubleFinding(trouble, side, snapshot.name(node), snapshot.topic);
     if (state === undefined || finding === undefined) return [];
-    if (state !== "unseen") return { ...finding, state };
-    const evidence = `${finding.evidence}; plexo 0.2 does not report whether the failures continue`;
-    return { ...finding, state, evidence };
+    return { ...finding, state };
   });
   const misread = meaningFindings(listener, snapshot, obstacles);
   return [...troubles, ...misread, ...(busy ? [busy] : []), ...responderFindings(node, snapshot)];
@@ -86,20 +81,10 @@ function stateOf(
   // A server refuses a subscription only once, but for good. The next message clears the trouble.
   if (trouble.what === "connection-failed") return works ? undefined : "wrong";
   if (!isFailure(trouble)) return busy?.state === "wrong" && note ? "wrong" : note;
-  if (traffic.isLegacy) return legacyStateOf(trouble, traffic) ?? note;
   const { failingCount = 0, failedCount = 0, finishedCount = 0 } = traffic.activity;
   if (works || failingCount === 0) return note;
   const hasNeverWorked = finishedCount <= failedCount;
   return hasNeverWorked || failingCount >= failingCountMin ? "wrong" : "note";
-}
-
-function legacyStateOf(trouble: Trouble, traffic: Traffic): Finding["state"] | undefined {
-  const isDecoded = trouble.what === "undecodable" && traffic.isSucceeding;
-  if (isDecoded || ageOf(trouble) > legacyDelayMs) return undefined;
-  if (isRecent(trouble) && trouble.count >= traffic.latest.deliveredCount) return "wrong";
-  // The call count of plexo 0.2 includes failed calls.
-  const mayLast = trouble.count >= legacyCountMax || ageOf(trouble) < traffic.watchedMs;
-  return mayLast ? "unseen" : undefined;
 }
 
 /** Values may fit although the schemas differ, so this reports only after a message was refused. */
@@ -192,14 +177,11 @@ function busyFinding(node: string, snapshot: TopicSnapshot): Finding | undefined
   const [what, unit] = isResponder ? ["handler", "request"] : ["reactant", "message"];
   const waiting = `, and ${countOf(waitingCount, `${unit} waits`, `${unit}s wait`)}`;
   const before = longestMs < busyMsMin ? "" : `; it has taken up to ${durationText(longestMs)}`;
-  const span = traffic.isLegacy ? `at least ${durationText(stallMs)}` : durationText(stallMs);
-  // plexo 0.2 does not report how long its calls usually take.
-  const isUnsure = traffic.isLegacy && latest.deliveredCount > latest.reactantCount;
   return {
     cause: "reactant-busy",
-    state: isHanging ? (isUnsure ? "unseen" : "wrong") : "note",
+    state: isHanging ? "wrong" : "note",
     text: `The ${what} of ${snapshot.name(node)} is busy${waitingCount > 0 ? waiting : ""}`,
-    evidence: `it has finished no call for ${span}${before}`,
+    evidence: `it has finished no call for ${durationText(stallMs)}${before}`,
     remedy: "check what it awaits; the option concurrency allows several calls at once",
   };
 }

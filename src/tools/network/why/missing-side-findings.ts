@@ -152,8 +152,6 @@ function absenceFinding(missing: Side, snapshot: TopicSnapshot, hasReason: boole
     hasHiddenUsers(snapshot) ||
     [...nodes.values()].some(({ links }) => links.some(({ isFiltered }) => isFiltered)) ||
     (arrived.length > 0 && !isAllKnown([...nodes.values()])) ||
-    // plexo 0.2 does not count the receivers of what it forwards.
-    bridges.some(({ id }) => snapshot.traffic(id).isLegacy) ||
     nodesWithUnknownReceivers(snapshot).length > 0;
   return {
     cause: missing === "sender" ? "nobody-sends" : "nobody-listens",

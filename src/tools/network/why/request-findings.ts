@@ -28,8 +28,7 @@ export function isReplying(node: string, snapshot: TopicSnapshot): boolean {
   const traffic = snapshot.traffic(node);
   if (traffic.outcomes("handled", "ok") > 0) return true;
   // Several request types may have the same reply type.
-  const isAtWork = traffic.isLegacy ? traffic.isSucceeding : traffic.stallMs > 0;
-  return isAtWork && snapshot.replyTraffic(node)?.isSending === true;
+  return traffic.stallMs > 0 && snapshot.replyTraffic(node)?.isSending === true;
 }
 
 /** Requests that reach a responder, and get no successful reply. */
@@ -64,14 +63,6 @@ export function responderFindings(node: string, snapshot: TopicSnapshot): readon
       state: "note",
       text: `${name} replies to ${topic} only with errors`,
       evidence: `${countOf(errorCount, "request", "requests")} got an AnswerError ${within}`,
-    });
-  }
-  if (traffic.isLegacy && !replies) {
-    findings.push({
-      cause: "no-reply",
-      state: "unseen",
-      text: `${name} gets requests of ${topic}, and has sent no reply ${within}`,
-      evidence: "plexo 0.2 does not report whether its handler hangs or fails",
     });
   }
   return findings;

@@ -38,7 +38,7 @@ export class Traffic {
   readonly #nowMs: number;
   readonly #clockMs: number | undefined;
 
-  /** @param clockMs The current time by the observed program's clock; undefined for plexo 0.2. */
+  /** @param clockMs The current time by the observed program's clock, if its description has arrived. */
   constructor(samples: SampleSeries, nowMs: number, clockMs: number | undefined) {
     this.latest = (samples.at(-1) ?? samples[0]).value;
     this.activity = this.latest.activity ?? {};
@@ -46,11 +46,6 @@ export class Traffic {
     this.#samples = samples;
     this.#nowMs = nowMs;
     this.#clockMs = clockMs;
-  }
-
-  /** True for plexo 0.2, which reports neither times nor the outcomes of calls. */
-  get isLegacy(): boolean {
-    return this.#clockMs === undefined;
   }
 
   get isResponder(): boolean {
@@ -122,7 +117,6 @@ export class Traffic {
     const { deliveredCount, reactantCount } = this.latest;
     if (this.#hasJustReceived) return deliveredCount > 0 && !this.activity.failingCount;
     if (this.growth((each) => each.deliveredCount) <= 0) return false;
-    if (this.isLegacy) return true;
     const failedCount = this.growth(({ activity }) => activity?.failedCount);
     return this.growth(({ activity }) => activity?.finishedCount) > failedCount * reactantCount;
   }
@@ -142,7 +136,7 @@ export class Traffic {
 
   /** For how long a busy reactant or handler has finished no call; 0 if none is busy. */
   get stallMs(): number {
-    if (this.#clockMs === undefined) return this.latest.busyMs ?? 0;
+    if (this.#clockMs === undefined) return 0;
     return Math.max(0, this.#clockMs - (this.activity.stall?.sinceMs ?? Infinity));
   }
 
