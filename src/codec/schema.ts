@@ -69,7 +69,7 @@ export interface SchemaText {
   readonly text: string;
   /** For `protobuf`: the full name of the message. */
   readonly typeName?: string | undefined;
-  /** For `protobuf`, from plexo 0.3 on: a `FileDescriptorSet`, in base64. */
+  /** For `protobuf`: a `FileDescriptorSet`, in base64. */
   readonly descriptorSet?: string | undefined;
 }
 

@@ -13,7 +13,7 @@ import type { TopicPattern } from "./topic.ts";
 /**
  * The part of a ganglion that carries control messages to remote plexuses: snapshots of kept
  * values, network descriptions and the like. The ganglion passes incoming control messages to
- * `Junction.heard`. Non-plexo peers and peers with plexo 0.1 receive none.
+ * `Junction.heard`. Non-plexo peers receive none.
  */
 export interface Talk {
   /** The name by which peers address this plexus. */

@@ -39,7 +39,7 @@ export interface PlexusOptions extends GanglionOptions, StamperOptions {
    * If it is too slow for a publisher that has other subscribers, it loses messages.
    * `messages` suits a logger, which receives the types that it reacts to. `network` is for a
    * program that only inspects nodes and kept values: messages that a pair has queued for its peer
-   * stay queued. NATS and programs with plexo 0.1 ignore this option.
+   * stay queued. NATS ignores this option.
    */
   readonly watches?: Watching | undefined;
 }

@@ -35,8 +35,8 @@ export function entryPrefixOf(subject: string): string {
 }
 
 /**
- * The part of a schema's entry name before its id. No topic begins with that token, so earlier releases
- * never read these entries.
+ * The part of a schema's entry name before its id. No topic begins with that token, so these entries
+ * are never taken for values.
  */
 export function schemaPrefixOf(prefix: string | undefined, topic: string): string {
   return `${prefix === undefined ? "" : entryPrefixOf(prefix)}=schema.${entryPrefixOf(topic)}`;

@@ -75,7 +75,7 @@ describe("Impulse id in the headers of NATS", () => {
     expect(() => written({ ...someId, hops: 256 })).toThrow(UsageError);
   });
 
-  test("a block of plexo 0.2 has no hash", () => {
+  test("a stored block may have no hash", () => {
     const bare = encodeUtf8(`NATS/1.0\r\nPlexo-Id: ${digits}\r\n\r\n`);
     expect(readIdBlock(bare, 0, bare.length)).toEqual({ ...someId, topicHash: undefined });
   });

@@ -10,8 +10,8 @@
  * ```
  *
  * An id is unique only within its topic. Other clients copy a message's headers to a message of
- * another topic, to propagate a trace; the hash lets a receiver detect that. plexo 0.2 sends no
- * hash. Only a message of a type with a schema has the third header.
+ * another topic, to propagate a trace; the hash lets a receiver detect that. A stored message may
+ * lack the hash. Only a message of a type with a schema has the third header.
  *
  * In a plain message, these headers are the whole block, which then has one of three lengths and is written and
  * read without creating a string. Source: NATS ADR-4, "NATS Message Headers": a version line, lines

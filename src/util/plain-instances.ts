@@ -20,7 +20,7 @@ export const instances: {
   plainValue: undefined,
 });
 
-/** The prototypes of all restored instances. Not in `instances`, which a copy of 0.7.0 creates without it. */
+/** The prototypes of all restored instances. */
 export const restoredPrototypes: WeakSet<object> = shareState("prototypes", new WeakSet());
 
 export function isPlainInstance(value: object): boolean {

@@ -85,8 +85,8 @@ function structsOf(field: FieldType): readonly StructLayout[] {
 }
 
 /**
- * Describes each enum field as a union of `Void`, which has the same encoding. plexo 0.5 and earlier
- * cannot parse `enum`, but ignore a struct that no field refers to.
+ * Describes each enum field as a union of `Void`, which has the same encoding. This text is part of
+ * stored schemas and of their ids, so it must not change.
  */
 function enumsAsStructs(layout: StructLayout): readonly StructLayout[] {
   return leavesOf(layout).flatMap(({ path, field: { enumerants } }): StructLayout[] => {

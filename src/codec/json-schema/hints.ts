@@ -1,6 +1,6 @@
 /**
  * Hints about what a program accepts beyond its JSON Schema. They are sentences in `$comment`, so
- * validators and older versions of plexo ignore them. Other programs match these texts: never
+ * validators ignore them. Other programs match these texts: never
  * change one.
  */
 import { isObject } from "../../util/checks/is-object.ts";
@@ -42,7 +42,7 @@ export function hasDefault(schema: Readonly<Draft>): boolean {
   return "default" in schema || hasHint(schema, "computed");
 }
 
-/** The schema without the hint `refined`, which plexo 0.4 lacks, and which makes no new version. */
+/** The schema without the hint `refined`, which makes no new version: stored schemas may lack it. */
 export function comparableFormOf<Schema>(schema: Schema): Schema | Draft {
   if (!isObject(schema)) return schema;
   const { $comment, ...others } = schema;

@@ -43,7 +43,7 @@ const settling = { stepCount: 4, stepMs: 25 } as const;
  */
 const joinStepsMax = 40;
 
-/** After this many steps, such a peer counts as hidden. Older releases do not announce that. */
+/** After this many steps, such a peer counts as hidden. */
 const hiddenSteps = discoveryMs / settling.stepMs;
 
 /** The names of Wi-Fi interfaces on Linux and Windows. */

@@ -1,6 +1,6 @@
 /**
  * Chooses the form in which a message is sent, so that every node can read it, also one that the sender
- * has not discovered. The frames of pyplexo and plexo 0.1 have no room for fields.
+ * has not discovered. The frames of pyplexo have no room for fields.
  *
  * | nodes in view | what is sent |
  * | --- | --- |

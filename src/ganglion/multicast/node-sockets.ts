@@ -171,7 +171,7 @@ export class NodeSockets {
     systemClock.startTimer(0, warn).unref();
   }
 
-  /** The node must not leave the adapter: local programs of earlier releases and virtual machines are there. */
+  /** The node must not leave the adapter: other local programs and virtual machines may be there. */
   async #warnOfVirtual(via: MulticastInterface): Promise<void> {
     try {
       const lan = await lanBesideVirtual(via);

@@ -107,7 +107,7 @@ export class ServerValues {
   /**
    * Handles a message that a stream replays. The stream does not show withdrawals, so the message of a
    * sender that can withdraw counts only as a substitute for a store that cannot be read.
-   * @returns False if it is an ordinary message, as those of non-plexo clients and plexo 0.2 are.
+   * @returns False if it is an ordinary message, as those of non-plexo clients and the oldest stored ones are.
    */
   takeReplayed(impulse: Impulse): boolean {
     const { key = this.#owner.neuron.hasKeys ? undefined : "", label } = impulse;

@@ -21,8 +21,8 @@ const noSchema: SchemaText = { notation: "", text: "" };
 const versionsMax = 8;
 
 /**
- * The schema that describes every message of the plexus, which is all that earlier releases read, and
- * the other schemas whose ids its messages or stored values may have. Undefined if there is none.
+ * The schema that describes every message of the plexus, and the other schemas whose ids its
+ * messages or stored values may have. Undefined if there is none.
  */
 export function announcedSchemasOf(source: SchemaSource): AnnouncedSchemas | undefined {
   if (source.neuron?.codec.isSecret === true) return undefined;

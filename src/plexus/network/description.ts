@@ -36,9 +36,9 @@ export interface NodeDescription {
   readonly links: readonly LinkDescription[];
   /** True if it subscribes to patterns, and so forwards topics that it does not know yet. */
   readonly hasPatterns?: boolean | undefined;
-  /** The number of patterns. If fewer are described, filters hide the rest. Absent in plexo 0.2. */
+  /** The number of patterns. If fewer are described, filters hide the rest. */
   readonly patternCount?: number | undefined;
-  /** Its monotonic clock when it sent this; `ActivityDescription` uses that clock. Absent in 0.2. */
+  /** Its monotonic clock when it sent this; `ActivityDescription` uses that clock. */
   readonly clockMs?: number | undefined;
   /** Its wall clock at the same time; timestamps use that clock. Only for a client. */
   readonly wallClockMs?: number | undefined;
@@ -61,7 +61,7 @@ export interface LinkDescription {
    * prefix, or the fingerprint of a multicast key.
    */
   readonly realm?: string | undefined;
-  /** Peers that do not describe themselves: programs with plexo 0.1, and non-plexo clients. */
+  /** Peers that do not describe themselves: non-plexo clients. */
   readonly strangers?: readonly string[] | undefined;
   /** True if its filters exclude some types. */
   readonly isFiltered?: boolean | undefined;
@@ -102,15 +102,14 @@ export interface TypeDescription {
   readonly withheldFrom: readonly string[];
   /**
    * Present if `topic` is a pattern: `listens` if reactants subscribe to it, else `forwards`. A
-   * pattern is described as a type without counts, so it passes the same filters as topics, and
-   * plexo 0.2 ignores it.
+   * pattern is described as a type without counts, so it passes the same filters as topics.
    */
   readonly patternUse?: string | undefined;
   /** Incoming messages per second; absent if the rate is unknown, or the messages have stopped. */
   readonly arrivalsPerSecond?: number | undefined;
-  /** Absent in plexo 0.2, and for a type without traffic. */
+  /** Absent for a type without traffic. */
   readonly activity?: ActivityDescription | undefined;
-  /** False if the plexus knows the type as not kept. Absent in earlier versions. */
+  /** False if the plexus knows the type as not kept. Absent if it does not know the type. */
   readonly kept?: KeptDescription | false | undefined;
   /** @internal Present once the plexus holds a history of its messages. */
   readonly historyMs?: number | undefined;
@@ -195,7 +194,7 @@ export interface IdentifiedSchema extends SchemaText {
 
 /** The schema that describes all messages of a plexus. Its notation is "" if there is no such schema. */
 export interface AnnouncedSchemas extends SchemaText {
-  /** Absent in plexo 0.4 and earlier. */
+  /** As in the messages that were encoded with it. */
   readonly id?: string | undefined;
   /** The other schemas of its messages and stored values, oldest first. */
   readonly versions?: readonly IdentifiedSchema[] | undefined;
@@ -209,10 +208,7 @@ export interface AnnouncedSchemas extends SchemaText {
 interface SchemaDescription extends AnnouncedSchemas {
   readonly kind: "schema";
   readonly topic: string;
-  /**
-   * The schema of the data in the errors of the plexus's handler. It is no description of its own,
-   * because earlier versions report an unknown kind as an error.
-   */
+  /** The schema of the data in the errors of the plexus's handler. */
   readonly failure?: SchemaText | undefined;
   /** The schema of a client that may only read the type. Its WebSocket server has moved it here. */
   readonly readerSchema?: SchemaText | undefined;

@@ -96,7 +96,7 @@ export class RequestHost {
     );
   }
 
-  /** True if a transport has a peer that gets no call marks, such as pyplexo or plexo 0.1. */
+  /** True if a transport has a peer that gets no call marks, such as pyplexo. */
   hasStrangers(): boolean {
     return this.#ganglia.some(({ control }) => [...(control?.strangers ?? [])].length > 0);
   }

@@ -60,7 +60,7 @@ class Fleet {
   }
 
   join(id: string, keys: string[] | undefined, answer = "Reply"): void {
-    const offer = { topic: "Ask", answer, keys, hasSessions: true, silenceMsMax: undefined };
+    const offer = { topic: "Ask", answer, keys, silenceMsMax: undefined };
     const { visited } = this;
     this.entries.delete(id);
     this.entries.set(id, {

@@ -92,7 +92,7 @@ export class Routes {
 
   /**
    * The number of nodes that listen to the type and can receive it. A node that has sent the record
-   * counts only from its next heartbeat on: release 0.2 reports a failed join in heartbeats only, and
+   * counts only from its next heartbeat on: a heartbeat reports a failed join, and
    * the record may arrive first, because it uses another group.
    */
   receiverCount(typeName: string): number {

@@ -5,8 +5,6 @@
  *
  * A receiver without a backlog begins after 1.9 s, and requests an SPM about every 100 ms, for up
  * to 1.6 s. Another receiver's request postpones its own.
- *
- * plexo 0.2 does not probe, so every heartbeat takes six packets while it is on the network.
  */
 
 /** How long after its last data packet a source is overdue. */

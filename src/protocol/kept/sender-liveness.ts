@@ -144,7 +144,7 @@ export type Punctuality = "timely" | "late" | "clock";
 
 /** The state of one sender, and what its heartbeats have shown about it. */
 export class SenderLiveness {
-  /** True once it has sent a heartbeat. plexo 0.1 sends none, and supports no resync requests. */
+  /** True once it has sent a heartbeat. A sender that does not keep the type sends none. */
   sendsHeartbeats = false;
   /** Its heartbeat interval; the default until it announces one. */
   intervalMs: number = beatMsMin;

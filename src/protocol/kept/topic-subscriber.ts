@@ -332,7 +332,7 @@ export class TopicSubscriber<T> {
       sender.gaps.interrupt();
       this.view.setStale(id, true, state.reason);
     } else if (before.name === "stale" && !liveness.sendsHeartbeats) {
-      // It may be a sender of plexo 0.1, which cannot confirm its values.
+      // It may be a sender that does not keep the type, and so cannot confirm its values.
       this.#confirm(sender);
     }
   }

@@ -29,7 +29,7 @@ export function loggedAtMsOf({ version, sentAtMs }: MessageFields): number | und
   return version === unknownVersion || version === loggedVersion ? sentAtMs : undefined;
 }
 
-/** Earlier releases send no version, but the time of a durable value. */
+/** A value that an earlier release has stored has no version, but its time. */
 export function versionOf(fields: Pick<MessageFields, "version" | "sentAtMs">): number | undefined {
   if (loggedAtMsOf(fields) !== undefined) return loggedVersion;
   const version = fields.version ?? (fields.sentAtMs && fields.sentAtMs * 1_000);

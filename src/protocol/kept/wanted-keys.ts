@@ -4,8 +4,6 @@
  *
  * If a sender without a wanted key receives a `follow` on a broker, it omits `here`, unless it is a
  * bridge. Elsewhere its `here` names no last change.
- *
- * plexo 0.2 to 0.4 ignore the list, and their bridges drop it.
  */
 import type { Channel } from "./channel.ts";
 import type { Follow } from "./control-messages.ts";

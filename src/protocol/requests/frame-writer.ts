@@ -11,7 +11,7 @@
  * ...      the fields of this kind
  * ```
  *
- * The first four fields are common to all control messages, so that older peers can skip the frame.
+ * The first four fields are common to all control messages, so that a reader can skip a frame of an unknown kind.
  */
 import { ByteWriter } from "../byte-writer.ts";
 import { writeVarint } from "../compact/varint.ts";

@@ -63,7 +63,7 @@ test("after a suspend, a reset lets only the requests be repeated that it has re
   expect(ends).toEqual(["lost", "unseen"]);
 });
 
-test("a request that was held up starts at a later `hello`, as plexo 0.3 sends it", () => {
+test("a request that was held up starts at a later `hello`", () => {
   const { queue, sessions, channel } = openResponder();
   const receive = (frame, nowMs) => sessions.receive({ address, ...frame }, nowMs, () => channel);
   const hello = { kind: "hello", token: 1, endedBelow: 0 };

@@ -1,9 +1,4 @@
-/**
- * How a requester names the keys of its waiting requests; see docs/protocols/requests.md.
- *
- * In plexo 0.8, servers ignore these keys, and bridges drop them. A first request then waits until
- * its offer arrives in turn.
- */
+/** How a requester names the keys of its waiting requests; see docs/protocols/requests.md. */
 import { fnv1a } from "../hash.ts";
 import { encodeUtf8 } from "../utf8.ts";
 

@@ -58,7 +58,7 @@ test("after a lost `welcome` on a fast link, a `check` releases the request", ()
   expect(next(3_003)).toBe(0);
 });
 
-test("without a `check`, as from plexo 0.3, a refusal that arrives in time ends the doubt", () => {
+test("without a `check`, a refusal that arrives in time ends the doubt", () => {
   const { request, next } = opened(2_000, 1);
   request(0, 3_000, 300);
   expect(next(3_200)).toBeUndefined();

@@ -18,8 +18,7 @@ export type PendingEvent = () => ServerEvent | Promise<ServerEvent>;
 const backlogBytesMax = 4 * 1024 * 1024;
 /** Keeps proxies from closing an idle stream, and shows a reader that the gateway is alive. */
 const pingMs = 5_000;
-/** Browsers see only the event. Clients of plexo 0.4 look for the comment. */
-const pingText = ":\nevent: ping\ndata: {}\n\n";
+const pingText = "event: ping\ndata: {}\n\n";
 
 export class EventStream {
   readonly #response: ServerResponse;

@@ -94,8 +94,7 @@ export class KeptTopic {
   constructor(topic: string, owner: KeptTopicOwner) {
     this.#topic = topic;
     this.#owner = owner;
-    // Encrypted types and earlier versions send no keys. Their snapshot values must not replace
-    // each other.
+    // Encrypted types send no keys. Their snapshot values must not replace each other.
     const keep = (): string =>
       this.mayHaveKeys ? `${standInPrefix}${this.#standInCount++ % keysMax}` : "";
     // A server's client may reuse its buffer.

@@ -54,7 +54,7 @@ export class KeptTopics {
       const sends = isSender(description);
       this.senderDescribed(topic, sender, description);
       if (kept && sends && kept.hasKeys) isKeyed = true;
-      // Earlier versions do not report whether they keep a type.
+      // A sender that does not know the type cannot report whether it is kept.
       const mayKeep = kept === undefined && sends;
       isKept ||= mayKeep || Boolean(kept);
       hasKeys ||= mayKeep || (kept ? kept.hasKeys : false);

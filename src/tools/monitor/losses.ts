@@ -2,8 +2,7 @@
 import type { DropReason } from "../../core/incident.ts";
 import type { Counts } from "../../core/stats.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
-import { decodeFields } from "../../protocol/compact/fields.ts";
-import type { Heartbeat, KeptValue, Snapshot } from "../../protocol/kept/control-messages.ts";
+import type { Heartbeat, Snapshot } from "../../protocol/kept/control-messages.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { LogHooks } from "./log-hooks.ts";
 import type { Sequence } from "./sequence.ts";
@@ -57,10 +56,7 @@ export class Losses {
       if ((message.withdrawn ?? message.marked) === undefined) return;
       sequence.skip(latest, latest);
       this.#log?.skipped(topic, from, latest);
-    } else if (
-      message.after >= sequence.changesKnownAfter &&
-      (message.isPushed || message.values.some(isReplayed))
-    ) {
+    } else if (message.after >= sequence.changesKnownAfter && message.isPushed) {
       sequence.skip(message.after + 1, message.upTo);
     }
   }
@@ -134,15 +130,5 @@ export class Losses {
       // If it was a sender's message, it leaves a gap.
       if (restCount > 0 && reason !== "malformed") grown(undefined, reason, restCount);
     }
-  }
-}
-
-/** A broker's replay has no message. Senders and bridges up to plexo 0.4 do not set `isPushed`. */
-function isReplayed({ fields }: KeptValue): boolean {
-  try {
-    return fields.length > 0 && decodeFields(fields).isStored === true;
-  } catch {
-    // The replica reports malformed fields.
-    return false;
   }
 }

@@ -10,7 +10,7 @@ export type Source = Pick<MessageEvent, "topic" | "sender">;
 
 /**
  * `several`: no one schema describes all messages of the sender.
- * `retracted`: it had a schema. Earlier releases show several schemas only in this way.
+ * `retracted`: it had a schema. Old recordings show several schemas only in this way.
  */
 type Described = SchemaText | "none" | "several" | "retracted";
 

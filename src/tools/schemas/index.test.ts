@@ -87,7 +87,7 @@ describe("loadTranscoder", () => {
     expect(codec.decode(fromJson(toJson(codec.encode(everything))))).toEqual(everything);
   });
 
-  test("reads the protobuf schema of plexo 0.2, which has only a text", async () => {
+  test("reads a recorded protobuf schema that has only a text", async () => {
     const { notation, text } = await schemaOf(protobufWith("int32"));
     const { toJson } = await loadTranscoder("dev.Reading.protobuf", { notation, text });
     expect(toJson(Uint8Array.of(8, 3))).toBe('{"count":3}');

@@ -28,7 +28,7 @@ export function parseSchemaText({ notation, text }: SchemaText): unknown {
   }
 }
 
-/** Returns the argument for `messageSchema`. plexo 0.2 announces only the text. */
+/** Returns the argument for `messageSchema`. Old recordings, and very large schemas, have only the text. */
 export function protobufDefinitionOf(schema: SchemaText): SchemaText | string {
   return schema.descriptorSet === undefined ? schema.text : schema;
 }

@@ -44,12 +44,10 @@ export class Port implements Channel {
   readonly lastMs = new Map<Port, number>();
   /** What has come while nothing is read. */
   #unread: Packet[] | undefined;
-  readonly #isReleased: boolean;
 
   constructor(network: Network, program: Program) {
     this.network = network;
     this.program = program;
-    this.#isReleased = network.ports.size % 4 === 3;
   }
 
   get name(): string {
@@ -68,9 +66,8 @@ export class Port implements Channel {
     return this.network.kind === "multicast";
   }
 
-  /** A program of plexo 0.4 takes no batches of heartbeats. */
   get isDirected(): boolean {
-    return this.network.kind === "blind" && !this.#isReleased;
+    return this.network.kind === "blind";
   }
 
   get isPaused(): boolean {

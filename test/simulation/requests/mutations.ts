@@ -4,7 +4,7 @@ import type { Mutation } from "../mutated-build.ts";
 const folder = "src/protocol/requests";
 
 export const questionMutations: readonly Mutation[] = [
-  // This is how plexo 0.2 decides: a responder that starts also executes requests meant for others.
+  // A responder that starts also executes requests meant for others.
   mutation("guess", "the mark decides whether a message is a request for all", "call-mark.js", {
     code: "return !isMarked && !isKnownRequester;",
     broken: "return !isKnownRequester;",

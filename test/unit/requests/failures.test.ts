@@ -44,7 +44,7 @@ test("a thousand questions at once are answered, also by the plexus that asks", 
 
 test("`match` takes no answer that belongs to another question", async () => {
   const { cellar, office } = await openTwo();
-  // The second one answers as programs without notes do.
+  // The second one replies as programs without `answer` do.
   await office.answer(Count, echo).ready;
   const matching = cellar.ask(Count, { tank: "A" }, { match: () => true });
   expect(await cellar.ask(Count, { tank: "B" })).toEqual({ tank: "B" });

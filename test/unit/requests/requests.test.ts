@@ -241,7 +241,7 @@ test("all who do not know questions are heard until the time is over", async () 
   expect(answers).toEqual([{ bottles: 1 }, { bottles: 2 }]);
 });
 
-test("questions of programs without notes wait within the same limits", async () => {
+test("requests of programs that do not use `ask` wait within the same limits", async () => {
   const { cellar, office } = await openTwo();
   const gate = makeLatch();
   let runningMax = 0;

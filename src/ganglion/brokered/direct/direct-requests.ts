@@ -105,7 +105,7 @@ export class DirectRequests {
 
   // As a responder.
 
-  /** Responders of plexo 0.4 and earlier broadcast when they start, and do not relay. */
+  /** A responder broadcasts when it starts, and may be a new member of a replica's queue group. */
   #heardResponder(peer: string): void {
     if (this.#responders.has(peer)) return;
     evictOldest(this.#responders.add(peer), respondersMax);

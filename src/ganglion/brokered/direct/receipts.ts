@@ -1,7 +1,7 @@
 /**
  * Checks that a queue group relays. The member that gets the copy of a direct request sends its
  * target a receipt. If that is missing, the group has a member that would swallow plain messages: a
- * paused replica, one of plexo 0.4, or another service.
+ * paused replica, or another service.
  */
 
 /** Receipts are sent at each tick, so this allows a member to be late by three. */

@@ -26,13 +26,10 @@ const maps = new Set(["properties", "patternProperties", "$defs", "definitions"]
 const lists = new Set(["anyOf", "allOf", "prefixItems"]);
 const singles = new Set(["items", "additionalProperties", "propertyNames"]);
 
-/**
- * @param hasMeaning False to leave out units and defaults, as the files of plexo 0.5 and earlier do.
- * @returns undefined if the text is not JSON, or is too deep.
- */
-export function checkablePartOf(text: string, hasMeaning = true): Checkable | undefined {
+/** @returns undefined if the text is not JSON, or is too deep. */
+export function checkablePartOf(text: string): Checkable | undefined {
   const rules = rulesOf(text);
-  return rules && new Selection(rules, hasMeaning).result();
+  return rules && new Selection(rules).result();
 }
 
 /**
@@ -46,11 +43,9 @@ export function originalsAmong<Known extends { readonly text?: string | undefine
   const textOf = (schema: unknown): string =>
     JSON.stringify(isObject(schema) ? { ...schema, $schema: undefined } : schema);
   const own = schemas.map(({ text = "" }) => textOf(jsonOf(text)));
-  const derived = schemas.flatMap(({ text = "" }, at) =>
-    [true, false]
-      .map((hasMeaning) => textOf(checkablePartOf(text, hasMeaning)?.schema))
-      .filter((copy) => copy !== undefined && copy !== own[at]),
-  );
+  const derived = schemas
+    .map(({ text = "" }) => textOf(checkablePartOf(text)?.schema))
+    .filter((copy, at) => copy !== undefined && copy !== own[at]);
   const copies = new Set(derived);
   const originals = schemas.filter((_, at) => !copies.has(own[at] ?? ""));
   return originals.length > 0 ? originals : schemas;
@@ -58,7 +53,6 @@ export function originalsAmong<Known extends { readonly text?: string | undefine
 
 class Selection {
   readonly #rules: JsonRules;
-  readonly #hasMeaning: boolean;
   readonly #unchecked = new Set<string>();
   /** The JSON pointer of each written schema; undefined if no reference can name that position. */
   readonly #pointers = new Map<Part, string | undefined>();
@@ -66,8 +60,7 @@ class Selection {
   /** For each schema, the subschemas that a validator compiles with it. */
   readonly #inner = new Map<Part, Part[]>();
 
-  constructor(rules: JsonRules, hasMeaning: boolean) {
-    this.#hasMeaning = hasMeaning;
+  constructor(rules: JsonRules) {
     this.#rules = rules;
   }
 
@@ -106,7 +99,7 @@ class Selection {
       inner.push(part.target);
       this.#references.push([schema, part.target]);
     }
-    return this.#hasMeaning ? Object.assign(schema, part.meaning) : schema;
+    return Object.assign(schema, part.meaning);
   }
 
   /** Makes each reference a JSON pointer. A target that was left out becomes a definition. */
