@@ -82,16 +82,12 @@ test("fields stay data, whatever the class has under their names", () => {
   expect(JSON.stringify(box)).toBe(text);
 });
 
-test("a handler for plexo 0.6 can assign to the name of a getter", () => {
-  class Crate extends Box {}
-  const neuron = new Neuron(Crate, new Namespace("dev", "shop"), anyJson);
-  const crate = decodeValue(neuron, encodeValue(neuron, new Crate())) as { area: number };
-  expect(crate).toBeInstanceOf(Crate);
-  expect(crate.area).toBe(4);
-  expect(anyJson.decode(encodeValue(neuron, crate))).toEqual({ width: 2 });
-  crate.area = 5;
-  expect(anyJson.decode(encodeValue(neuron, crate))).toEqual({ width: 2, area: 5 });
-  expect(() => Object.assign(new Crate(), { area: 5 })).toThrow(TypeError);
+test.each([shop, new Namespace(shop)])("a received value in %o is a true instance", (namespace) => {
+  const neuron = new Neuron(Box, namespace, anyJson);
+  const box = decodeValue(neuron, encodeValue(neuron, new Box())) as Box;
+  expect(Object.getPrototypeOf(box)).toBe(Box.prototype);
+  expect(() => Object.assign(box, { area: 5 })).toThrow(TypeError);
+  expect(box.area).toBe(4);
 });
 
 test("another neuron of the class takes a received value", () => {

@@ -157,22 +157,20 @@ export class Neuron<T = unknown> {
   #synapse: Synapse | undefined;
 
   // First, because a `keep` within a condition gets its parameter's type from the first overload.
-  /** Creates a neuron in a `Namespace`, with the type of its codec. */
+  /** Creates a neuron with the type of its codec. */
   constructor(
-    type: string | ValueClass<T>,
-    namespace: Namespace,
+    type: string,
+    namespace: Namespace | string,
     codec: Codec<T>,
     options?: NeuronOptions<NoInfer<T>>,
   );
   /**
    * Creates a neuron that delivers instances of a class, from a codec for their fields. It does not
    * call the constructor of the class.
-   * @param namespace With a `Namespace`, the neuron has the type of its codec instead, so that programs
-   *   that transmit plain objects keep compiling.
    */
   constructor(
     type: ValueClass<T>,
-    namespace: string,
+    namespace: Namespace | string,
     codec: FieldCodec<NoInfer<T>>,
     options?: NeuronOptions<NoInfer<T>>,
   );
@@ -205,8 +203,7 @@ export class Neuron<T = unknown> {
     this.name = `${this.namespace.path}.${this.typeName}.${codec.name}`;
     checkTopic(this.name);
     const prototype = this.type?.prototype;
-    if (prototype)
-      this.classValues = new ClassValues(prototype, this.name, typeof namespace !== "string");
+    if (prototype) this.classValues = new ClassValues(prototype, this.name);
     checkNeuronOptions(options);
     const { keep, durable = false, staleAfterMs, usesSentKeys = false } = options;
     this.isDurable = durable;

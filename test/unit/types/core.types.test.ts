@@ -449,9 +449,11 @@ describe("a neuron of a class, with a codec for its fields", () => {
     expectTypeOf(new Neuron(Box, "shop", jsonCodec<{ wide: number }>())).toBeObject();
   });
 
-  test("has the type of the codec with a Namespace, as programs of 0.6 expect", () => {
-    const neuron = new Neuron(Box, new Namespace("shop"), codec);
-    expectTypeOf(neuron).toEqualTypeOf<Neuron<{ width: number }>>();
+  test("has the type of the class with a Namespace too", () => {
+    const shop = new Namespace("shop");
+    expectTypeOf(new Neuron(Box, shop, codec)).toEqualTypeOf<Neuron<Box>>();
+    // @ts-expect-error -- the width is missing
+    expectTypeOf(new Neuron(Box, shop, jsonCodec<{ wide: number }>())).toBeObject();
   });
 });
 
