@@ -1,7 +1,6 @@
 /**
- * Compares the built package with api.txt, the report of its public API. Fails if a name has
- * disappeared, or if a new one is not in the report. `--update` adds the new names. It never removes
- * one, because programs written against a release must keep working.
+ * Compares the built package with api.txt, the report of its public API, and fails on any difference.
+ * `--update` writes the report instead.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import process from "node:process";
@@ -16,12 +15,15 @@ const removed = [...reported].filter((name) => !built.has(name));
 const added = [...built].filter((name) => !reported.has(name));
 
 if (process.argv.includes("--update")) {
-  writeFileSync(path, [heading, ...[...reported, ...added].sort(), ""].join("\n"));
-  console.log(`Added ${added.length} names to ${path}.`);
+  writeFileSync(path, [heading, ...built, ""].join("\n"));
+  console.log(`Added ${added.length} names to ${path}, and removed ${removed.length}.`);
 } else {
   fail(added, `These names are not in ${path}. If they are meant to be public, run "npm run api":`);
+  fail(
+    removed,
+    'These public names have disappeared. If that is intended, run "npm run api", and put the upgrade step into the changelog:',
+  );
 }
-fail(removed, "These public names have disappeared, which breaks programs that use them:");
 
 /**
  * @param {string[]} names
