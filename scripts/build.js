@@ -41,14 +41,15 @@ async function build() {
   const { bundleDeclarations } = await import("./bundle-declarations.js");
   // Wait for all, even if one fails: otherwise the others would still write while the next build
   // begins.
-  const [isWhole, ...bundles] = await Promise.allSettled([
+  const [isWhole, code, page] = await Promise.allSettled([
     compiling,
     bundle(dist),
     bundleConsole(`${dist}/console/page`),
   ]);
-  for (const bundled of bundles) if (bundled.status === "rejected") throw bundled.reason;
+  if (code.status === "rejected") throw code.reason;
+  if (page.status === "rejected") throw page.reason;
   if (isWhole.status === "rejected" || !isWhole.value) process.exit(1);
-  await bundleDeclarations(types, dist);
+  await bundleDeclarations(types, dist, code.value);
   rmSync(types, { recursive: true });
   // npm makes the command of an installed package executable, but `npx plexo` in this folder runs the
   // file as it is.

@@ -18,10 +18,11 @@ import { readPickle } from "./pickle/machine.ts";
 import { Output } from "./pickle/output-buffer.ts";
 import { Reader } from "./pickle/reader.ts";
 import { Writer } from "./pickle/writer.ts";
+import { checkShape } from "./shape/check-shape.ts";
 import { schemaOfShape } from "./shape/schema.ts";
 import { ShapePath } from "./shape/shape-path.ts";
 import type { ClassShape } from "./shape/structure.ts";
-import { checkShape, type Shape, type TypeOf } from "./shape.ts";
+import type { Shape, TypeOf } from "./shape.ts";
 
 export * from "./shape.ts";
 

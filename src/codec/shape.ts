@@ -10,7 +10,8 @@
 
 import { wrongArgument } from "../util/checks/arguments.ts";
 import { UsageError } from "../util/errors.ts";
-import { type ScalarName, type Scalars, scalarNames } from "./shape/scalar.ts";
+import { checkShape } from "./shape/check-shape.ts";
+import type { ScalarName, Scalars } from "./shape/scalar.ts";
 import type { EnumShape, ShapeStructure } from "./shape/structure.ts";
 
 export type { ScalarName, Scalars };
@@ -191,13 +192,6 @@ export function oneOf(
     ? new Map(given.map((name: string) => [name, name]))
     : new Map(Object.entries(given));
   return { making: { kind: "enum", members, python: options?.python } };
-}
-
-/** @throws {UsageError} if `shape` is not a shape. */
-export function checkShape(shape: Shape, what: string): void {
-  if (typeof shape === "string" ? scalarNames.includes(shape) : shape?.making !== undefined) return;
-  const expected = `a shape: ${scalarNames.join(", ")}, or what dataClass, listOf … return`;
-  throw wrongArgument(what, shape, expected);
 }
 
 const pythonName = /^[^\s:.]+(\.[^\s:.]+)*:[^\s:.]+(\.[^\s:.]+)*$/;

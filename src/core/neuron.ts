@@ -133,11 +133,11 @@ export class Neuron<T = unknown> {
    * The class, if the neuron was created from one. It lets `transmit(instance)` find the neuron.
    */
   readonly type: ValueClass<T> | undefined;
-  /** True if the last value, or the last value of each key, is kept for late subscribers. */
+  /** @internal True if the last value, or the last value of each key, is kept for late subscribers. */
   readonly isKept: boolean;
-  /** True if the kept values survive a restart of their sender. */
+  /** @internal True if the kept values survive a restart of their sender. */
   readonly isDurable: boolean;
-  /** The age at which a kept value becomes stale; undefined if it never does. */
+  /** @internal The age at which a kept value becomes stale; undefined if it never does. */
   readonly staleAfterMs: number | undefined;
   /** @internal See `NeuronOptions`. */
   readonly historyMs: number | undefined;
@@ -147,7 +147,7 @@ export class Neuron<T = unknown> {
   readonly mismatch: NeuronOptions<never>["mismatch"];
   /** @internal Set by `schemaIdOf`. */
   identity: SchemaIdentity | undefined;
-  /** The field that holds the key, if `keep` names one. */
+  /** @internal The field that holds the key, if `keep` names one. */
   readonly keyField: string | undefined;
   /** @internal Set if the neuron was created from a class. */
   readonly classValues: ClassValues | undefined;
@@ -227,7 +227,7 @@ export class Neuron<T = unknown> {
   }
 
   /**
-   * Returns the key under which a value is kept, or "" if the neuron has no keys.
+   * @internal Returns the key under which a value is kept, or "" if the neuron has no keys.
    * @throws {UsageError} if the `keep` function does not return a string.
    */
   keyOf(value: T): string {

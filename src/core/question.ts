@@ -40,7 +40,7 @@ export class Question<Asked = unknown, Answered = unknown, Failure = unknown> {
   readonly asked: Neuron<Asked>;
   readonly answered: Neuron<Answered>;
   readonly failure: Codec<Failure> | undefined;
-  /** The option `key`. */
+  /** @internal The option `key`. */
   readonly keyField: string | undefined;
 
   /** @throws {UsageError} if the arguments are not neurons, or the same one twice. */

@@ -11,7 +11,7 @@ export {
   ganglionCases,
   ganglionCasesFor,
 } from "./ganglion-cases.ts";
-export { Random } from "./random.ts";
+export type { Random } from "./random.ts";
 export type { LinkFaults } from "./sim/link.ts";
 export type { SimNode, SimNodeOptions } from "./sim/sim-node.ts";
 export { type SimEvent, SimNetwork, type SimNetworkOptions } from "./sim-network.ts";

@@ -8,7 +8,7 @@ import { createSecretFile } from "../../io/key-file.ts";
  */
 export async function keygen(file: string): Promise<string> {
   // Loaded lazily, because no other command creates keys.
-  const { createCurveFile } = await import("plexo/curve");
+  const { createCurveFile } = await import("../../ganglion/curve/curve-file.ts");
   const { publicKey } = await createCurveFile(file);
   return publicKey;
 }

@@ -52,10 +52,10 @@ async function print(
   const onConflict = (topic: string, reason: string): void =>
     report(shell, `${topic} has several versions, and none reads all the others: ${reason}`);
   if (options.format === "openapi") {
-    const { generateOpenApi } = await import("plexo/http");
+    const { generateOpenApi } = await import("../../server/http/openapi.ts");
     write(JSON.stringify(await generateOpenApi(found), undefined, 2));
   } else if (options.format === "json-schema") {
-    const { generateJsonSchema } = await import("plexo/http");
+    const { generateJsonSchema } = await import("../../server/http/generate-json-schema.ts");
     write(await generateJsonSchema(found, { onUnreadable, onConflict }));
   } else write((await generateTypes(found, { onUnreadable, onConflict })).trimEnd());
   await output.finish();

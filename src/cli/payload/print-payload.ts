@@ -1,7 +1,9 @@
 /** Prints payloads on one line: as decoded by `plexo/schemas`, or else as text or hex digits. */
 import { Buffer } from "node:buffer";
 import { CodecError, stringCodec } from "plexo";
-import { type Decoder, loadDecoder, payloadFormatOf, textDecoderOf } from "plexo/schemas";
+import { type Decoder, loadDecoder } from "plexo/schemas";
+import { textDecoderOf } from "../../tools/schemas/payload-decoder.ts";
+import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { onOneLine } from "../../util/text/one-line.ts";
 import { binaryCodecNames } from "./payload-text.ts";
 

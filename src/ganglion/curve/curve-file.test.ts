@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { needs } from "../../../test/support/platform.ts";
 import { TransportError, UsageError } from "../../util/errors.ts";
-import { createCurveFile, generateCurveKeys, readCurveFile } from "./index.ts";
+import { createCurveFile } from "./curve-file.ts";
+import { generateCurveKeys, readCurveFile } from "./index.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "plexo-curve-"));
 afterAll(() => rmSync(folder, { recursive: true }));

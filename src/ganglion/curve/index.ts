@@ -4,6 +4,6 @@
  */
 
 export { type CurveOptions, curve } from "./curve.ts";
-export { createCurveFile, readCurveFile } from "./curve-file.ts";
+export { readCurveFile } from "./curve-file.ts";
 export { type CurveKeys, generateCurveKeys } from "./keys.ts";
 export type { Curve } from "./option.ts";

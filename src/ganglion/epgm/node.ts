@@ -55,7 +55,7 @@ export class EpgmNode {
   #isReferenced = true;
 
   /**
-   * @param failed Called for send errors that belong to no channel.
+   * @internal @param failed Called for send errors that belong to no channel.
    * @param found The interface to use, if it is already known.
    * @throws {UsageError} if an option is invalid, or the interface does not exist.
    * @throws {TransportError} if the system provides no socket, or does not list its interfaces.

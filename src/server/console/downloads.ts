@@ -95,7 +95,8 @@ export class Downloads {
     const path = join(folder, name);
     const open: Open = (plot) => this.#source.events(span, topics, lines && plot);
     const reading = new Reading(open, topics, signal, lines !== undefined);
-    const { createRecordingFile, exportTables } = await import("plexo/record");
+    const { exportTables } = await import("plexo/record");
+    const { createRecordingFile } = await import("../../tools/record/file/writer.ts");
     const about = { path, name, contentType: contentTypes[format] };
     if (format === "mcap") {
       const file = await createRecordingFile(path);

@@ -1,6 +1,4 @@
 /** The entry point `plexo/http`: a gateway through which any language publishes, asks and reads state. */
 export { HttpGateway } from "./gateway.ts";
-export { generateJsonSchema } from "./generate-json-schema.ts";
-export { generateOpenApi, type OpenApiOptions } from "./openapi.ts";
 export type { HttpGatewayOptions } from "./options.ts";
 export { type HttpGatewayServer, serveHttp } from "./serve.ts";

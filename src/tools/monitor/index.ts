@@ -8,11 +8,3 @@ export type {
   TypeEvent,
 } from "./events.ts";
 export { Monitor, type MonitorOptions, type MonitorSendOptions } from "./monitor.ts";
-/** @internal */
-export {
-  isLate,
-  isOverduePause,
-  isUsualPause,
-  readingTimeOf,
-  usualPauseAfter,
-} from "./reading-time.ts";

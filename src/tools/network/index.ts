@@ -13,11 +13,8 @@ export {
   type NetworkNode,
   type NetworkSnapshot,
   type NetworkType,
-  placesOf,
-  type Trouble,
   type TypeListener,
   type TypeSender,
-  type TypeWaiter,
 } from "./network.ts";
 export { diagnose } from "./why/diagnose.ts";
 export {

@@ -17,11 +17,8 @@ export type {
   RecordedTopic,
   Recording,
   RecordingEventsOptions,
-  RecordingFile,
-  RecordingFileOptions,
   RecordingInfo,
 } from "./file/types.ts";
-export { createRecordingFile } from "./file/writer.ts";
 export type { PlayOptions, PlayResult } from "./play/options.ts";
 export { play } from "./play/play.ts";
 export type { RecorderOptions } from "./recorder/options.ts";

@@ -12,11 +12,5 @@ export {
 } from "./generate-types.ts";
 export { loadSchema } from "./load-schema.ts";
 export { loadTranscoder } from "./load-transcoder.ts";
-export {
-  type Decoder,
-  type DecoderOptions,
-  loadDecoder,
-  textDecoderOf,
-} from "./payload-decoder.ts";
-export { type PayloadFormat, payloadFormatOf } from "./payload-format.ts";
+export { type Decoder, type DecoderOptions, loadDecoder } from "./payload-decoder.ts";
 export type { Transcoder } from "./transcoder.ts";

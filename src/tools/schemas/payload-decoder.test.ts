@@ -4,8 +4,10 @@ import { compressedCodec } from "plexo/compressed";
 import { jsonCodec } from "plexo/json";
 import { msgpackCodec } from "plexo/msgpack";
 import { messageSchema, protobufCodec } from "plexo/protobuf";
-import { loadDecoder, payloadFormatOf, textDecoderOf } from "plexo/schemas";
+import { loadDecoder } from "plexo/schemas";
 import { expect, test } from "vitest";
+import { textDecoderOf } from "./payload-decoder.ts";
+import { payloadFormatOf } from "./payload-format.ts";
 
 const remark = "clear ".repeat(200);
 

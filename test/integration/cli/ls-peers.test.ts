@@ -1,7 +1,7 @@
 import { appendFileSync } from "node:fs";
 import { Namespace, Neuron, openGanglion, Plexus, stringCodec } from "plexo";
-import { createCurveFile } from "plexo/curve";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { createCurveFile } from "../../../src/ganglion/curve/curve-file.ts";
 import { linesOf, type Outcome, TestShell } from "../../support/cli/shell.ts";
 import { freePort } from "../../support/free-port.ts";
 import { needs } from "../../support/platform.ts";

@@ -1,7 +1,7 @@
 /** The OpenAPI document. The release step `clients` tries it with real generators. */
 import { Ajv2020 } from "ajv/dist/2020.js";
-import { generateOpenApi } from "plexo/http";
 import { expect, test } from "vitest";
+import { generateOpenApi } from "../../../src/server/http/openapi.ts";
 import { variedTypes } from "../../support/varied-types.ts";
 import { Bubble, openSite, Pour } from "./site.ts";
 

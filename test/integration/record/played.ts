@@ -3,13 +3,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Neuron } from "plexo";
-import {
-  createRecordingFile,
-  type MonitorEvent,
-  openRecording,
-  type Recording,
-} from "plexo/record";
+import { type MonitorEvent, openRecording, type Recording } from "plexo/record";
 import { onTestFinished } from "vitest";
+import { createRecordingFile } from "../../../src/tools/record/file/writer.ts";
 
 type EventOf<Kind> = Extract<MonitorEvent, { kind: Kind }>;
 

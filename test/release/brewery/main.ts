@@ -2,7 +2,7 @@
 import { cpSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { Random } from "plexo/testing";
+import { Random } from "../../../src/testing/random.ts";
 import { type CaseResult, writeCaseReport } from "../../support/case-report.ts";
 import { type Finding, runCheck } from "./checks/check.ts";
 import { checks } from "./checks.ts";

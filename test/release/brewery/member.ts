@@ -5,7 +5,7 @@ import { Neuron, NoAnswerError, openGanglion, Plexus } from "plexo";
 import type { Client } from "plexo/client";
 import * as mqtt from "plexo/mqtt";
 import { fileStore } from "plexo/store";
-import { Random } from "plexo/testing";
+import { SimNetwork } from "plexo/testing";
 import {
   absentItem,
   type Item,
@@ -34,7 +34,8 @@ const { FailSafe, Reading, SetFlag } = mqtt;
 const { name, place, version, url, server, clients, store, valueMax, seed } = JSON.parse(
   process.argv[2],
 ) as Launch;
-const random = new Random(seed);
+// A copy of this folder runs with the previous release, so it cannot import `Random` from src.
+const { random } = new SimNetwork({ seed, perform() {} });
 let serialCount = 0;
 const node: Calls = server === undefined ? await openPlexus() : await openClient();
 node.on("incident", ({ kind, message, topic, count = 1 }) => {

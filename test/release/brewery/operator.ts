@@ -1,7 +1,7 @@
 /** Operator: disturbs the brewery. The seed decides the actions, their targets and their durations. */
 import { cpSync, rmSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Random } from "plexo/testing";
+import { Random } from "../../../src/testing/random.ts";
 import { thermometers } from "./devices.ts";
 import { nowMs, type Trouble } from "./history.ts";
 import type { HostChange } from "./host.ts";

@@ -3,7 +3,7 @@
  * check its cases, whatever the seed chooses afterwards.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { Random } from "plexo/testing";
+import { Random } from "../../../src/testing/random.ts";
 import { runCheck } from "./checks/check.ts";
 import { checks } from "./checks.ts";
 import { nowMs } from "./history.ts";

@@ -8,7 +8,7 @@
  * times.
  */
 import { parseArgs } from "node:util";
-import { Random } from "plexo/testing";
+import { Random } from "../../../src/testing/random.ts";
 import { type CaseResult, writeCaseReport } from "../../support/case-report.ts";
 import { networks, type Place } from "./plan.ts";
 import { differenceOf } from "./program.ts";

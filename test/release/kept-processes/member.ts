@@ -3,7 +3,7 @@
  * at random, and follows those of all others. It ends at the end of its input.
  */
 import { openGanglion, Plexus } from "plexo";
-import { Random } from "plexo/testing";
+import { Random } from "../../../src/testing/random.ts";
 import { commandsOf, say } from "../../services/interop/peers/ours/exchange.ts";
 import {
   type Command,

@@ -1,7 +1,7 @@
 /** Every reader has the last confirmed write, after seeded writes and faults. See README.md. */
 import process from "node:process";
 import { describe, test, vi } from "vitest";
-import { Random } from "../../../src/testing/index.ts";
+import { Random } from "../../../src/testing/random.ts";
 import { deferToEnd } from "../../services/ways/defer-to-end.ts";
 import { current, unpack } from "../../services/ways/settings/versions.ts";
 import { setUpNatsServer } from "../../support/set-up/nats-server.ts";

@@ -3,8 +3,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { MonitorEvent } from "plexo/monitor";
-import { createRecordingFile, openRecording } from "plexo/record";
+import { openRecording } from "plexo/record";
 import { onTestFinished } from "vitest";
+import { createRecordingFile } from "../../../src/tools/record/file/writer.ts";
 import { jsonSchemaOf, keptByTank, startMs, topic } from "./events.ts";
 import type { RunningConsole } from "./running-console.ts";
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "vitest";
 import { numbers } from "../../../src/testing/ganglion/fixtures.ts";
-import { Random } from "../../../src/testing/index.ts";
+import { Random } from "../../../src/testing/random.ts";
 import { failuresOf } from "./orders.js";
 import { attemptsMax, type Program, Shop, stages } from "./shop.ts";
 

@@ -1,7 +1,8 @@
 /** `plexo ls` and `plexo nodes`: list the message types and the programs on a network. */
 
-import { type Network, type NetworkNode, type NetworkType, placesOf } from "plexo/network";
+import { type Network, type NetworkNode, type NetworkType } from "plexo/network";
 import { idOfSchema } from "plexo/schemas";
+import { placesOf } from "../../../tools/network/network.ts";
 import {
   reportNothingFound,
   type ViewOptions,

@@ -5,13 +5,9 @@ import process from "node:process";
 import { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Plexus, TransportError, UsageError } from "plexo";
-import {
-  createRecorder,
-  createRecordingFile,
-  type EventRecorder,
-  type MonitorEvent,
-} from "plexo/record";
+import { createRecorder, type EventRecorder, type MonitorEvent } from "plexo/record";
 import { Logger } from "../../../tools/record/catch-up/logger.ts";
+import { createRecordingFile } from "../../../tools/record/file/writer.ts";
 import {
   chooseListenUrls,
   closeListener,

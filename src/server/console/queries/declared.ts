@@ -1,8 +1,8 @@
 /** Judges stored values by the type that the server has declared. */
 import type { Neuron } from "plexo";
-import { readingTimeOf } from "plexo/monitor";
 import type { SchemaText } from "plexo/network";
 import { refusesMismatch } from "../../../core/schema-check.ts";
+import { readingTimeOf } from "../../../tools/monitor/reading-time.ts";
 import { decideCurrent, type ValueStatus } from "../../catalog/current-value.ts";
 import { Rejection, type RejectionCode } from "../../catalog/rejection.ts";
 import type { StoredMessage } from "../history/chunk.ts";

@@ -2,10 +2,11 @@
 /** A log and a network in one console, and clocks that step. */
 import { rmSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
-import { createRecordingFile, openRecording, repairRecording } from "plexo/record";
+import { openRecording, repairRecording } from "plexo/record";
 import { expect, onTestFinished, test } from "vitest";
 import { keptByTank, topic } from "../../../../test/support/console/events.ts";
 import { newFolder } from "../../../../test/support/console/recordings.ts";
+import { createRecordingFile } from "../../../tools/record/file/writer.ts";
 import { Eras } from "../eras.ts";
 import { withLocalTimes } from "../format.ts";
 import { Store } from "../history/store.ts";

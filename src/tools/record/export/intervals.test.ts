@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readXlsx } from "hucre/xlsx";
 import type { MonitorEvent, ProgramEvent, StatusEvent } from "plexo/monitor";
-import { createRecordingFile, type ExportOptions, exportTables, openRecording } from "plexo/record";
+import { type ExportOptions, exportTables, openRecording } from "plexo/record";
 import { describe, expect, test } from "vitest";
 import {
   csvOf,
@@ -13,6 +13,7 @@ import {
   noonMs,
   topic,
 } from "../../../../test/support/exports.ts";
+import { createRecordingFile } from "../file/writer.ts";
 
 const hour = 3_600;
 const everyMs = hour * 1_000;

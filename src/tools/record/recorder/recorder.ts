@@ -45,7 +45,7 @@ export interface Recorder extends AsyncDisposable {
 
 /** A recorder that you feed with the events of your own `Monitor`. */
 export interface EventRecorder extends Recorder {
-  /** True while a recorder with parts waits for room on the disk, and loses its events. */
+  /** @internal True while a recorder with parts waits for room on the disk, and loses its events. */
   readonly isDiskFull?: boolean;
   /**
    * Records an event, and copies its payload. After `close()` or a failure it does nothing.
