@@ -2,10 +2,7 @@
 import { shareState } from "./package-copies.ts";
 
 export const instances: {
-  /**
-   * Instances made from decoded plain objects, and prototypes that only they and their copies have. A
-   * program may send them on, in any message.
-   */
+  /** Instances made from decoded plain objects. A program may send them on, in any message. */
   readonly restored: WeakSet<object>;
   /** The instance that the neuron of its class is encoding. */
   sent: unknown;
@@ -32,9 +29,7 @@ export function isPlainInstance(value: object): boolean {
 }
 
 export function isRestored(value: object): boolean {
-  return (
-    instances.restored.has(value) || instances.restored.has(Object.getPrototypeOf(value) as object)
-  );
+  return instances.restored.has(value);
 }
 
 /** Whether this looks like a copy or proxy of a received value. A new instance of its class does too. */
