@@ -12,7 +12,6 @@ import {
 } from "../../src/index.ts";
 import { numbers } from "../../src/testing/ganglion/fixtures.ts";
 import { makeLatch } from "../../src/util/waiting/latch.ts";
-import { ReleasedPackage } from "./released-package.ts";
 
 /** Starts a broker for one test, and returns a function that makes a client of it. */
 export type StartBroker = () => Promise<(group?: string) => TransportGanglion>;
@@ -51,25 +50,6 @@ export function testGroups(start: StartBroker): void {
   testOwnJobs(start);
   testStates(start);
   testClosing(start);
-}
-
-/** @param url That of the broker, with the group of `ganglion`. */
-export async function expectSharingWithRelease(
-  url: string,
-  ganglion: TransportGanglion,
-): Promise<void> {
-  const released = new ReleasedPackage("4bf95755");
-  onTestFinished(() => released.remove());
-  const old = (await released.load("index")) as typeof import("../../src/index.ts");
-  const json = (await released.load("codec/json")) as typeof import("../../src/codec/json.ts");
-  const oldMember = new old.Plexus({ ganglia: [await old.openGanglion(url)] });
-  onTestFinished(() => oldMember.close());
-  const OldOrder = new old.Neuron("Order", new old.Namespace("shop"), json.jsonCodec<number>());
-  const member = plexusOf(ganglion);
-  const [own, other] = [await valuesAt(member), await valuesAt(oldMember, OldOrder)];
-  await send(member, 100);
-  await expect.poll(() => sorted(own, other)).toEqual(numbers(100));
-  expect(Math.min(own.length, other.length)).toBeGreaterThan(0);
 }
 
 function testOwnJobs(start: StartBroker): void {

@@ -13,8 +13,8 @@ import { type Clock, systemClock } from "../../src/io/clock.ts";
 const stepMs = 40;
 
 /**
- * Paces `performance.now`, which released packages read too, and the timers of `systemClock`, until the
- * test ends. Call it once, before the programs start.
+ * Paces `performance.now` and the timers of `systemClock`, until the test ends.
+ * Call it once, before the programs start.
  * @param roundTrip Resolves when the broker has replied. Omit it if there is no broker.
  */
 export function paceClock(roundTrip?: () => Promise<unknown>): void {

@@ -279,7 +279,7 @@ test.each([
   },
 );
 
-test("passes a new Avro field with a default, and says what earlier releases need", async () => {
+test("passes a new Avro field with a default, and says what a reader without the sender's schema needs", async () => {
   await record([avro()]);
   expect(await check([avro({ name: "room", type: "string", default: "" })])).toMatchObject({
     exitCode: 0,

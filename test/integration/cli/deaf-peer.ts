@@ -18,7 +18,8 @@ const greeting = Buffer.concat([
  */
 export async function makeDeafPeer(last: string): Promise<{ port: number; hungUp: Promise<void> }> {
   const server = createServer((socket) => {
-    socket.write(Buffer.concat([greeting, ready({ "Socket-Type": "PAIR", "X-Plexo": "1/0" })]));
+    const properties = { "Socket-Type": "PAIR", "X-Plexo": "1/0", "X-Plexo-Compact": "2" };
+    socket.write(Buffer.concat([greeting, ready(properties)]));
     let received = "";
     socket.on("data", (chunk) => {
       received += chunk.toString("latin1");

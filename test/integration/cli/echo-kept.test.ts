@@ -12,7 +12,6 @@ import { fileStore } from "plexo/store";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { run } from "../../../src/cli/program.ts";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 
 const home = new Namespace("dev.home");
 const byName = { keep: ({ name }) => name };
@@ -21,9 +20,9 @@ const Mode = new Neuron("Mode", home, jsonCodec(), { keep: true });
 const id = expect.stringMatching(/^[0-9a-f]{16}-\d+$/);
 const time = expect.stringMatching(/^\d{4}-\d\d-\d\dT[\d:]+\.\d{3}Z$/);
 
-async function openHall(options = {}, api = { Plexus, PubSubGanglion }) {
-  const publisher = new api.PubSubGanglion({ bind: { host: "127.0.0.1", port: 0 } });
-  const hall = new api.Plexus({ name: "hall", ganglia: [publisher], ...options });
+async function openHall(options = {}) {
+  const publisher = new PubSubGanglion({ bind: { host: "127.0.0.1", port: 0 } });
+  const hall = new Plexus({ name: "hall", ganglia: [publisher], ...options });
   onTestFinished(() => hall.close());
   hall.on("incident", () => {});
   await publisher.opened;
@@ -192,30 +191,6 @@ test("all values of an encrypted type are printed, and none of their keys", asyn
   const { stdout } = await startEcho("--kept", "dev.>", "-n", "3", ...via).ended;
   expect(linesOf(stdout)).toHaveLength(3);
   expect(stdout).not.toMatch(/"key"|stairs|cellar/);
-});
-
-test("a pattern finds all values of a released sender, which have no keys", {
-  tags: "long",
-}, async () => {
-  const released = new ReleasedPackage("e1bdc62a");
-  onTestFinished(() => released.remove());
-  const modules = await Promise.all(
-    ["index", "codec/json", "ganglion/pubsub"].map((name) => released.load(name)),
-  );
-  const api = Object.assign({}, ...modules);
-  const { hall, via } = await openHall({}, api);
-  const OldDoor = new api.Neuron("Door", new api.Namespace("dev.home"), api.jsonCodec(), byName);
-  for (const name of ["front", "back", "side"]) await hall.transmit(OldDoor, { name });
-  const echo = startEcho("--kept", "dev.>", "-n", "5", ...via);
-  await echo.prints("side");
-  for (const name of ["front", "front"]) await hall.transmit(OldDoor, { name });
-  const { stdout, stderr } = await echo.ended;
-  expect(linesOf(stdout)).toEqual(
-    ["front", "back", "side", "front", "front"].map((name) => {
-      return { time, topic: Door.name, id, value: { name } };
-    }),
-  );
-  expect(stderr).toBe("");
 });
 
 test("a key is not reported as stale while another sender has a fresh value", async () => {

@@ -112,7 +112,7 @@ test.each([
   expect(stdout.trimEnd().split("\n")).toEqual([line, line]);
 });
 
-test("echo reads the text of a schema, which is all that plexo 0.2 announces", async () => {
+test("echo reads a schema that has a text and no descriptors", async () => {
   const { sender, peer } = await openSender();
   const codec = protobufCodec(readingSchema());
   const schema = { ...codec.schema, typeName: undefined, descriptorSet: undefined };

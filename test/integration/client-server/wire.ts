@@ -33,7 +33,7 @@ export class Wire {
   readonly lines: Line[] = [];
   readonly closed: Promise<number>;
   seq = 0;
-  /** Without it, pongs are those of plexo 0.6. */
+  /** Without it, a pong has no times. */
   clock: (() => number) | undefined;
   #id = 0;
 

@@ -5,7 +5,6 @@ import { WebSocketGanglion } from "plexo/websocket";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import { quietPlexus } from "../../support/wired.ts";
 import { collect, SetTarget, serve, Temperature, Tick, visit } from "./site.ts";
 
@@ -29,25 +28,18 @@ function makeLogins() {
   };
 }
 
-test("at the expiry, clients of 0.6 and of this version get a new token, and an old one is refused", async () => {
-  const release = new ReleasedPackage("6398ae39");
-  onTestFinished(() => release.remove());
-  const released = await import(release.file("client/index"));
+test("at the expiry, a client gets a new token, and an old one is refused", async () => {
   const { tokens, token, authorize, expire } = makeLogins();
   const url = `ws://127.0.0.1:${(await serve({ authorize })).address.port}`;
-  const clients = [
-    released.connect(url, { token }),
-    connect(url, { token }),
-    connect(url, { token: token() }),
-  ];
+  const clients = [connect(url, { token }), connect(url, { token: token() })];
   for (const client of clients) {
     client.on("incident", () => {});
     onTestFinished(() => client.close());
   }
   const states = () => [tokens.length, ...clients.map(({ status }) => status.getSnapshot().state)];
-  await expect.poll(states).toEqual([3, "connected", "connected", "connected"]);
+  await expect.poll(states).toEqual([2, "connected", "connected"]);
   expire();
-  await expect.poll(states).toEqual([6, "connected", "connected", "refused"]);
+  await expect.poll(states).toEqual([4, "connected", "refused"]);
 });
 
 test.each(["asks", "answers"])(

@@ -4,11 +4,12 @@ import { Socket } from "node:dgram";
 import { setImmediate as nextTick } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
+import { ControlPlane } from "../../../src/ganglion/multicast/control-plane.ts";
 import { MulticastGanglion } from "../../../src/ganglion/multicast.ts";
-import * as current from "../../../src/index.ts";
+import { Namespace, Neuron, Plexus } from "../../../src/index.ts";
 import { packetTypes } from "../../../src/protocol/epgm/packet.ts";
+import { EpgmReceiver } from "../../../src/protocol/epgm/receiver.ts";
 import { freePort } from "../../support/free-port.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 
 const stepMs = 20;
 const controlGroup = "239.255.0.7";
@@ -52,11 +53,11 @@ class Network {
   }
 
   /** Starts a program that publishes one key and subscribes to all. */
-  async start(plexo = current, Ganglion = MulticastGanglion, codec = jsonCodec): Promise<void> {
-    const home = new plexo.Namespace("dev.plexo.test");
-    const Door = new plexo.Neuron("Door", home, codec(), { keep: ({ name }) => name });
-    const ganglion = new Ganglion({ interface: "127.0.0.1", port: this.#port });
-    const plexus = new plexo.Plexus({ ganglia: [ganglion] });
+  async start(): Promise<void> {
+    const home = new Namespace("dev.plexo.test");
+    const Door = new Neuron("Door", home, jsonCodec(), { keep: ({ name }) => name });
+    const ganglion = new MulticastGanglion({ interface: "127.0.0.1", port: this.#port });
+    const plexus = new Plexus({ ganglia: [ganglion] });
     const name = `door ${this.#plexuses.length}`;
     this.#plexuses.push(plexus);
     const state = plexus.state(Door);
@@ -143,14 +144,11 @@ test("a value stays fresh during an outage of three heartbeats, and is stale aft
   expect(network.staleKeys).toHaveLength(1);
 });
 
-test("a program of the second release, which does not probe, still gets the SPMs that it needs", async () => {
-  const released = new ReleasedPackage("e1bdc62a");
-  onTestFinished(() => released.remove());
-  const names = ["index", "ganglion/multicast", "codec/json", "shared/kept-values"];
-  const [old, multicast, json] = await Promise.all(names.map((name) => released.load(name)));
+test("beside a node that does not probe, such as pyplexo, a lost heartbeat gets all its SPMs", async () => {
+  vi.spyOn(ControlPlane.prototype, "allPeersProbe", "get").mockReturnValue(false);
+  vi.spyOn(EpgmReceiver.prototype, "expectPeriodic").mockImplementation(() => {});
   const network = new Network(await freePort());
-  await network.start(old, multicast.MulticastGanglion, json.jsonCodec);
-  await network.startAll(1);
+  await network.startAll(2);
   network.isLost = ({ type }) => type === packetTypes.odata;
   await network.run(10_000);
   expect(network.staleKeys).toEqual([]);

@@ -11,7 +11,6 @@ import { until } from "../../../src/testing/until.ts";
 import { BuiltPackage } from "../../support/built-package.ts";
 import { endWithUs } from "../../support/end-with-us.ts";
 import { freePort } from "../../support/free-port.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 
 const home = new Namespace("dev.plexo.test");
 const Door = new Neuron("Door", home, jsonCodec(), { keep: ({ name }) => name });
@@ -41,16 +40,11 @@ test("the values of a killed program become stale", async () => {
   expect(doors.get("front")).toEqual({ name: "front", isOpen: true });
 });
 
-test("a program of the first release gets the messages, and nothing else", async () => {
-  const released = new ReleasedPackage();
-  onTestFinished(() => released.remove());
-  const old = await released.load("index");
+test("a program without kept types gets the messages, and nothing else", async () => {
   const url = await newUrl();
-  const ganglion = await old.openGanglion(url);
+  const plexus = await plexusAt(url);
   const incidents = [];
-  ganglion.on("incident", (incident) => incidents.push(incident));
-  const plexus = new old.Plexus({ ganglia: [ganglion] });
-  onTestFinished(() => plexus.close());
+  plexus.on("incident", (incident) => incidents.push(incident));
   const got = [];
   await plexus.reactRaw(">", (bytes, { topic }) => got.push([topic, Buffer.from(bytes).toString()]))
     .ready;

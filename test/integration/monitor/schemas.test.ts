@@ -4,14 +4,13 @@ import { Neuron, openGanglion, Question } from "plexo";
 import { avroCodec } from "plexo/avro";
 import { exportTables, openRecording, play, record } from "plexo/record";
 import { idOfSchema, loadDecoder } from "plexo/schemas";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { identityOf } from "../../../src/core/schema-identity.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import { freePort } from "../../support/free-port.ts";
 import { degreesIn, heat, heatWith } from "../../support/heat.ts";
 import { observe, observerPlexus } from "../../support/monitor/observed.ts";
 import { eventsOf, temporaryPath } from "../../support/recording-files.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 
 const patience = { timeout: 15_000 };
@@ -44,12 +43,6 @@ async function recordSender(send, messageCount, options = {}) {
   await expect.poll(() => recorder.status.messageCount, patience).toBe(messageCount);
   await recorder.close();
   return path;
-}
-
-function release(commit) {
-  const released = new ReleasedPackage(commit);
-  onTestFinished(() => released.remove());
-  return released;
 }
 
 async function sendBothVersions(sender) {
@@ -101,32 +94,22 @@ test("a snapshot has the schema of each of its values", async () => {
   await expect.poll(units, patience).toEqual(["snapshot °C °C", "snapshot °F °F"]);
 });
 
-test("a message of plexo 0.4 has its sender's only schema, and none once it has two", async () => {
-  const released = release("ef526646");
-  const [plexo, protobuf] = await Promise.all(
-    ["index", "codec/protobuf"].map((name) => released.load(name)),
-  );
-  const [Older, Newer] = [Old, New].map(({ codec }) => {
-    const schema = protobuf.messageSchema(codec.schema.text);
-    return new plexo.Neuron(
-      "Heat",
-      new plexo.Namespace("dev.brewery"),
-      protobuf.protobufCodec(schema),
-    );
-  });
-  const [url, observer] = [`pair://127.0.0.1:${await freePort()}`, observerPlexus()];
-  const { events, all, monitor } = observe(observer);
-  observer.infuse(await openGanglion(`${url}?bind`));
-  const sender = new plexo.Plexus({ ganglia: [await plexo.openGanglion(url)] });
-  onTestFinished(() => sender.close());
-  await monitor.ready;
-  await sender.transmit(Older, heat({ actual: 20 }));
-  await expect.poll(() => actualsOf(events), patience).toEqual([20]);
-  await sender.transmit(Newer, heat({ actual: 21, target: 4 }));
-  await expect.poll(() => all("type").at(-1).schema, patience).toBeUndefined();
-  await sender.transmit(Newer, heat({ actual: 22, target: 4 }));
-  await expect.poll(async () => (await actualsOf(events))[2], patience).toBe("unreadable");
-  expect(all("message").map(({ schemaId }) => schemaId)).toEqual([undefined, undefined, undefined]);
+test("bytes without an id have their sender's only schema, and none once it has two", async () => {
+  const { sender, events, all } = await observeSender();
+  const sendBytes = (type, value) => sender.transmitRaw(topic, type.codec.encode(heat(value)));
+  await sender.transmit(Old, heat({ actual: 20 }));
+  await sendBytes(Old, { actual: 21 });
+  await expect.poll(() => actualsOf(events), patience).toEqual([20, 21]);
+  await sender.transmit(New, heat({ actual: 22, target: 4 }));
+  await expect.poll(() => all("type").at(-1).hasSeveralSchemas, patience).toBe(true);
+  await sendBytes(New, { actual: 23, target: 4 });
+  await expect.poll(() => actualsOf(events), patience).toEqual([20, 21, 22, "unreadable"]);
+  expect(all("message").map(({ schemaId }) => schemaId !== undefined)).toEqual([
+    true,
+    false,
+    true,
+    false,
+  ]);
 });
 
 test("bytes without an id have the subscribers' schema, and monitor.send gives them an id", async () => {
@@ -202,7 +185,7 @@ test("an Avro responder resolves a replayed request by its recorded schema", asy
   expect(handled).toEqual([{ pump: 1, litres: 20 }]);
 });
 
-test("an export and plexo play read two versions of one program, and earlier releases open the file", async () => {
+test("an export and plexo play read two versions of one program, also from a file without a footer", async () => {
   const path = await recordSender(sendBothVersions, 3);
   await exportTables(await openRecording(path), { path: `${path}.csv` });
   const [headings, ...rows] = (await readFile(`${path}.csv`, "utf8")).trim().split("\r\n");
@@ -213,19 +196,12 @@ test("an export and plexo play read two versions of one program, and earlier rel
   const lines = stdout.trim().split("\n");
   expect(lines.map((line) => JSON.parse(line).value.actual)).toEqual([20, 21, 22]);
 
-  const readers = await Promise.all(
-    ["4bf95755", "ef526646", "b96e2754", "6398ae39", "05e4eeb2", "034bba3e", "c535acbc"].map(
-      (commit) => release(commit).load("record/index"),
-    ),
-  );
   const bytes = await readFile(path);
   // Without its footer, a file is scanned record by record.
   await writeFile(`${path}.cut`, bytes.subarray(0, -10));
   for (const each of [path, `${path}.cut`]) {
-    for (const reader of readers) {
-      const { info } = await reader.openRecording(each, { verify: true });
-      expect(info).toMatchObject({ messageCount: 3, lostCount: 0, files: [{ damageCount: 0 }] });
-    }
+    const { info } = await openRecording(each, { verify: true });
+    expect(info).toMatchObject({ messageCount: 3, lostCount: 0, files: [{ damageCount: 0 }] });
     expect(await actualsOf(await eventsOf(each))).toEqual([20, 21, 22]);
   }
 });

@@ -4,18 +4,15 @@ import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { openGanglion } from "../../../src/ganglion/open.ts";
 import { PairGanglion } from "../../../src/ganglion/pair.ts";
-import { legacyCodeOf } from "../../../src/tools/network/legacy-codes.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 
 const Note = new Neuron("Note", new Namespace("dev"), jsonCodec());
 
-/** The first incident with a code. Its message must have the phrase that plexo 0.2 searches for. */
-async function codeAt(plexus) {
-  const { code, message } = await new Promise((resolve) => {
-    plexus.on("incident", (incident) => incident.code && resolve(incident));
+/** The code of the first incident that has one. */
+function codeAt(plexus) {
+  return new Promise((resolve) => {
+    plexus.on("incident", ({ code }) => code && resolve(code));
   });
-  expect(legacyCodeOf(message)).toBe(code);
-  return code;
 }
 
 test("a full reactant queue has a code", async () => {

@@ -1,5 +1,5 @@
 /** Fetching a history over real connections. */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { WebSocketServerGanglion } from "../../../src/ganglion/websocket-server.ts";
 import { Neuron, openGanglion } from "../../../src/index.ts";
@@ -16,7 +16,6 @@ import {
   sendReadings,
 } from "../../support/history.ts";
 import { namespace } from "../../support/neurons.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 
 const pairUrl = async () => `pair://127.0.0.1:${await freePort()}`;
 
@@ -48,16 +47,9 @@ test.each([
   ).toEqual(expected);
 });
 
-test("a bridge of plexo 0.5 passes the history of a kept type", async () => {
-  const released = new ReleasedPackage("b96e2754");
-  onTestFinished(() => released.remove());
-  const old = await released.load("index");
+test("a bridge passes the history of a kept type", async () => {
   const urls = [await pairUrl(), await pairUrl()];
-  const bridge = new old.Plexus({
-    ganglia: await Promise.all(urls.map((url) => old.openGanglion(`${url}?bind`))),
-  });
-  onTestFinished(() => bridge.close({ lingerMs: 0 }));
-  await bridge.adapt("dev.>");
+  await (await plexusOn(...urls.map((url) => `${url}?bind`))).adapt("dev.>");
   const Kept = new Neuron("Reading", namespace, jsonCodec(), { keep: "room", historyMs });
   const [sensor, reader] = [await plexusOn(urls[0]), await plexusOn(urls[1])];
   await sendReadings(sensor, 3, Kept);

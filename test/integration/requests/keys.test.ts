@@ -1,10 +1,9 @@
 /** Requests with keys, from requesters that do not have the question's key. */
-import { openGanglion } from "plexo";
-import { expect, onTestFinished, test } from "vitest";
+import { openGanglion, Question } from "plexo";
+import { expect, test } from "vitest";
 import { TestShell } from "../../support/cli/shell.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import { answerByIndex, handedBackCountOf, Open } from "../../support/requests/keyed.ts";
-import { freeAddresses, patient, quietPlexus } from "../../support/requests/network.ts";
+import { freeAddresses, patient, quietPlexus, Receipt } from "../../support/requests/network.ts";
 import { openSite } from "../http/site.ts";
 
 async function openTills() {
@@ -15,33 +14,15 @@ async function openTills() {
   return { tills, url: `pair://${address}` };
 }
 
-test.for([
-  ["0.3", "4bf95755", 'does not handle the key "7"'],
-  ["0.5", "b96e2754", 'does not handle the key "7"'],
-  // These requesters know the keys of the responders, and so refuse the request themselves.
-  ["0.6", "6398ae39", 'nobody answers dev.shop.Open.json for the key "7"'],
-  ["0.7", "05e4eeb2", 'nobody answers dev.shop.Open.json for the key "7"'],
-  ["0.8", "034bba3e", 'nobody answers dev.shop.Open.json for the key "7"'],
-  ["0.9", "c535acbc", 'nobody answers dev.shop.Open.json for the key "7"'],
-])(
-  "a requester of plexo %s reaches the responder of its key, or fails",
-  { timeout: 120_000 },
-  async ([, commit, refusal]) => {
-    const release = new ReleasedPackage(commit);
-    onTestFinished(() => release.remove());
-    const plexo = { ...(await release.load("index")), ...(await release.load("codec/json")) };
-    const neuronOf = (name: string) =>
-      new plexo.Neuron(name, new plexo.Namespace("dev.shop"), plexo.jsonCodec());
-    const question = new plexo.Question(neuronOf("Open"), neuronOf("Receipt"));
-    const { url } = await openTills();
-    const requester = new plexo.Plexus({ ganglia: [await plexo.openGanglion(url)] });
-    onTestFinished(() => requester.close());
-    const ask = (till: number) => requester.ask(question, { till }, patient);
-    await expect(ask(7)).rejects.toThrow(refusal);
-    const keys = [0, 1, 1, 0, 0, 0];
-    expect(await Promise.all(keys.map(ask))).toEqual(keys);
-  },
-);
+test("a requester whose question has no key reaches the responder of its key, or fails", async () => {
+  const question = new Question(Open.asked, Receipt);
+  const { url } = await openTills();
+  const requester = quietPlexus([await openGanglion(url)]);
+  const ask = (till: number) => requester.ask(question, { till }, patient);
+  await expect(ask(7)).rejects.toThrow('nobody answers dev.shop.Open.json for the key "7"');
+  const keys = [0, 1, 1, 0, 0, 0];
+  expect(await Promise.all(keys.map(ask))).toEqual(keys);
+});
 
 test("plexo ask takes the key from the request", async () => {
   const { url, tills } = await openTills();

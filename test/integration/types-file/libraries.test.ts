@@ -15,8 +15,8 @@ function member(schema, lists, makeCodec = jsonCodec) {
   return { codec: makeCodec(whole), ...Object.fromEntries(wrapped) };
 }
 
-/** The codec of a released version, which announces the library's schema as it is. */
-function released(schema) {
+/** A codec that announces the library's schema as it is. */
+function verbatim(schema) {
   const text = JSON.stringify(schema["~standard"].jsonSchema.input({ target: "draft-2020-12" }));
   return { ...jsonCodec(schema), schema: { notation: "json-schema", text } };
 }
@@ -44,7 +44,7 @@ test("a written neuron accepts what its source accepts, and keeps the types stri
     ArkNoFlags: member(type(/^[a-f]+$/), { valid: ["ab"], refused: ["AB"] }),
     AnyCase: member(z.string().regex(/^[a-f]+$/i), { valid: ["AB"], refused: [1] }),
     ArkAnyCase: member(type(/^[a-f]+$/i), { valid: ["AB"] }),
-    ReleasedAnyCase: member(z.string().regex(/^[a-f]+$/i), { valid: ["AB"] }, released),
+    VerbatimAnyCase: member(z.string().regex(/^[a-f]+$/i), { valid: ["AB"] }, verbatim),
     Lines: member(z.string().regex(/^b$/m), { valid: ["a\nb"] }),
     DotAll: member(z.string().regex(/^a.b$/s), { valid: ["a\nb"] }),
     KeyFlags: member(z.record(z.string().regex(/^a$/i), z.number()), { valid: [{ A: 1 }] }),

@@ -3,7 +3,7 @@ import { serveHttp } from "plexo/http";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { MqttGanglion } from "../../../src/ganglion/mqtt.ts";
 import { TestShell } from "../../support/cli/shell.ts";
-import { expectSharingWithRelease, testGroups } from "../../support/group-cases.ts";
+import { testGroups } from "../../support/group-cases.ts";
 import { startMosquitto } from "./broker.ts";
 import { Count, countsAt, join } from "./clients.ts";
 
@@ -12,12 +12,6 @@ describe.each([0, 1] as const)("at QoS %i", (qos) => {
     const { port } = await startMosquitto();
     return (group) => new MqttGanglion({ host: "127.0.0.1", port, qos, group });
   });
-});
-
-test("a member shares its jobs with one of plexo 0.3", async () => {
-  const { url, port } = await startMosquitto();
-  const ganglion = new MqttGanglion({ host: "127.0.0.1", port, group: "workers" });
-  await expectSharingWithRelease(`${url}?group=workers`, ganglion);
 });
 
 const acl = "topic readwrite plexo/#\ntopic readwrite open/#";

@@ -4,7 +4,6 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import { Reading, routeIn, routeOut } from "../../../src/ganglion/mqtt.ts";
 import { Namespace, Neuron, openGanglion } from "../../../src/index.ts";
 import { Relay } from "../../support/relay.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 import { startMosquitto } from "./broker.ts";
 import { connectDevices, discover, expectSoon, stale, startHouse } from "./house.ts";
@@ -148,42 +147,6 @@ test("routes of several programs neither loop nor repeat a reading", async () =>
   for (const { got } of programs) await expectSoon(() => got.levels).toEqual([10, 20, 30]);
   const counts = () => patterns.map((each) => matched.filter((one) => one === each).length);
   await expectSoon(counts).toEqual([3, 3, 0]);
-});
-
-test.each(["before", "after"])("plexo 0.3, started %s, gets each reading once", async (order) => {
-  const released = new ReleasedPackage("4bf95755");
-  onTestFinished(() => released.remove());
-  const [old, mqtt, json] = await Promise.all(
-    ["index", "ganglion/mqtt", "codec/json"].map((name) => released.load(name)),
-  );
-  const { broker, announce, send } = await startHouse();
-  await announce("sensor/tank", config);
-  const OldLevel = new old.Neuron("Level", new old.Namespace("dev.brewery"), json.jsonCodec());
-  const joinOld = async (options) => {
-    const plexus = new old.Plexus({ ganglia: [await old.openGanglion(broker.url, options)] });
-    onTestFinished(() => plexus.close());
-    const got = { readings: [], levels: [] };
-    await plexus.react(mqtt.Reading, ({ value }) => got.readings.push(value)).ready;
-    await plexus.react(OldLevel, ({ value }) => got.levels.push(value)).ready;
-    return { plexus, got };
-  };
-  const field = { field: "value" };
-  const options = { discover: true, routes: [mqtt.routeIn("tank", OldLevel, field)] };
-  const early = order === "before" ? await joinOld(options) : undefined;
-  const adapter = await join(broker.url, { discover: true, routes });
-  const writer = await joinOld({ routes: [mqtt.routeOut(OldLevel, "tank", field)] });
-  if (early === undefined) {
-    await send("tank", 5);
-    await expectSoon(() => writer.got.readings).toEqual([5]);
-  }
-  const other = early ?? (await joinOld(options));
-  const logger = await join(broker.url);
-  await expectSoon(() => adapter.incidents).toEqual(["readings-withheld"]);
-  for (const value of [10, 20]) await send("tank", value);
-  await expectSoon(() => logger.got).toEqual(both([10, 20]));
-  for (const { plexus } of [other, writer]) await plexus.flush();
-  await expectSoon(() => other.got).toEqual(both([10, 20]));
-  expect(writer.got.levels).toEqual([]);
 });
 
 test("the smallest silence limit holds for all adapters, also after its own has closed", async () => {

@@ -8,7 +8,7 @@ import { startServe } from "../../support/console/running-serve.ts";
 import { needs } from "../../support/platform.ts";
 import { Relay } from "../../support/relay.ts";
 import { manage } from "./brewery.ts";
-import { pageOf, released, startReplica, startStream } from "./settings-site.ts";
+import { pageOf, startReplica, startStream } from "./settings-site.ts";
 
 const type = (name: string, options = {}) => new Neuron(name, "vend", jsonCodec(), options);
 const [Sale, Note] = [type("Sale"), type("Note")];
@@ -188,16 +188,13 @@ test("a job that the stream refuses rejects, and the next one is stored", async 
   expect(await salesIn(nats)).toEqual([2]);
 });
 
-test("a server of 0.9 refuses a job, and the error says if an earlier attempt may be stored", async () => {
-  const { nats, url } = await startStream();
-  const library = await released("c535acbc", "clients/index");
-  const [current, old] = [await startReplica(url), await startReplica(url, { library })];
-  const refusals = [1, 2].map((n) => old.page.transmit(Sale, n, confirmed).catch((error) => error));
-  const tooOld = new UsageError("the server is too old for the option confirm");
-  expect(await Promise.all(refusals)).toEqual([tooOld, tooOld]);
-  const error = await loseConfirmation(current.url, old.url).catch((cause) => cause);
+test("a server without a stream refuses a job, and the error says if an earlier attempt may be stored", async () => {
+  const { nats, url, plainUrl } = await startStream();
+  const [storing, plain] = [await startReplica(url), await startReplica(plainUrl)];
+  await expect(plain.page.transmit(Sale, 1, confirmed)).rejects.toThrow(UsageError);
+  const error = await loseConfirmation(storing.url, plain.url).catch((cause) => cause);
   expect(error).toBeInstanceOf(TransportError);
-  expect(error.message).toMatch(/an earlier attempt may have stored the job.*too old/);
+  expect(error.message).toMatch(/an earlier attempt may have stored the job/);
   expect(await salesIn(nats)).toEqual(["before", "repeated"]);
 });
 

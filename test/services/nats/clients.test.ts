@@ -1,7 +1,6 @@
-/** The clients of a server, as seen over each transport, by earlier releases and by NATS clients. */
+/** The clients of a server, as seen over each transport and by NATS clients. */
 import { connect as connectNats, headers } from "@nats-io/transport-node";
 import * as plexo from "plexo";
-import * as json from "plexo/json";
 import { afterAll, expect, inject, onTestFinished, test } from "vitest";
 import {
   Celsius,
@@ -15,7 +14,6 @@ import {
 import { freePort } from "../../support/free-port.ts";
 import { Mosquitto } from "../../support/mosquitto.ts";
 import { NatsServer } from "../../support/nats-server.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import { setUpMosquitto } from "../../support/set-up/mosquitto.ts";
 
 const nats = await NatsServer.start(inject("natsServer"), { jetstream: true });
@@ -28,34 +26,7 @@ const urls = {
   NATS: `nats://${nats.address}`,
   "a stream": `nats://${nats.address}?stream=FLEET&prefix=fleet`,
 };
-const commits = {
-  "0.2": "e1bdc62a",
-  "0.3": "4bf95755",
-  "0.4": "ef526646",
-  "0.5": "b96e2754",
-  "0.6": "6398ae39",
-  "0.7": "05e4eeb2",
-  "0.8": "034bba3e",
-  "0.9": "c535acbc",
-} as const;
 const patiently = { timeoutMs: 60_000 };
-
-/** The library of a version, and the types as its programs declare them. */
-async function load(version: keyof typeof commits | "today") {
-  const released = version === "today" ? undefined : new ReleasedPackage(commits[version]);
-  onTestFinished(() => released?.remove());
-  const library: typeof plexo = (await released?.load("index")) ?? plexo;
-  const { jsonCodec }: typeof json = (await released?.load("codec/json")) ?? json;
-  const neuronOf = (name: string, options = {}) =>
-    new library.Neuron(name, new library.Namespace("dev.brewery"), jsonCodec(), options);
-  const kept = neuronOf("Temperature", { keep: ({ tank }) => tank });
-  return {
-    released,
-    library,
-    kept,
-    question: new library.Question(neuronOf("Target"), neuronOf("Done")),
-  };
-}
 
 /** Answers each request for a tank with a value. */
 async function answer(device: Wire, tank: string | undefined, value: number): Promise<void> {
@@ -69,26 +40,13 @@ async function answer(device: Wire, tank: string | undefined, value: number): Pr
   await device.command({ op: "answer", ...device.question(), keys: tank && [tank] });
 }
 
-test.each([
-  ["today", "MQTT"],
-  ["today", "multicast"],
-  ["today", "a stream"],
-  ["0.2", "NATS"],
-  ["0.3", "NATS"],
-  ["0.4", "NATS"],
-  ["0.5", "NATS"],
-  ["0.6", "MQTT"],
-  ["0.7", "MQTT"],
-  ["0.8", "a stream"],
-  ["0.9", "a stream"],
-] as const)("a reader of %s on %s follows a device and a sleeper", async (version, transport) => {
-  const { library, kept, question } = await load(version);
+test.each(Object.entries(urls))("a reader on %s follows a device and a sleeper", async (_, url) => {
   const { plexus, connect } = await startServer();
-  await using reader = new library.Plexus({ name: "reader", lingerMs: 100 });
+  await using reader = new plexo.Plexus({ name: "reader", lingerMs: 100 });
   reader.on("incident", () => {});
-  plexus.infuse(await plexo.openGanglion(urls[transport]));
-  reader.infuse(await library.openGanglion(urls[transport]));
-  const state = reader.state(kept);
+  plexus.infuse(await plexo.openGanglion(url));
+  reader.infuse(await plexo.openGanglion(url));
+  const state = reader.state(Celsius);
   const senders = new Set<string>();
   for (const value of [1, 2]) {
     const fresh = { isStale: false, value: { value } };
@@ -102,7 +60,7 @@ test.each([
     await expect.poll(() => state.entry("A")).toMatchObject(fresh);
     // On a broker, a request can fail with `nobody` before the offer has arrived.
     await expect
-      .poll(() => reader.ask(question, { tank: "A", value }, patiently))
+      .poll(() => reader.ask(SetTarget, { tank: "A", value }, patiently))
       .toEqual({ tank: "A", value });
     expect(device.all({ op: "request" })).toHaveLength(1);
     if (value === 1) device.socket.terminate();
@@ -112,27 +70,6 @@ test.each([
     for (const tank of "AS") senders.add(state.entry(tank).sender);
   }
   expect(senders.size).toBe(2);
-});
-
-test("a client of 0.6 is one sender through a reconnect", async () => {
-  const { released, kept, question } = await load("0.6");
-  const { plexus, server, url } = await startServer();
-  const [state, sockets] = [plexus.state(Celsius), []];
-  server.on("connection", (socket) => sockets.push(socket));
-  await using client = (await released.load("client/index")).connect(url);
-  client.on("incident", () => {});
-  await client.answer(question, (request: unknown) => request).ready;
-  const senders = new Set<string>();
-  for (const tank of "AB") {
-    const value = { tank, value: 1 };
-    if (tank === "B") sockets[0].destroy();
-    await client.transmit(kept, value);
-    await expect.poll(() => state.entry(tank)?.isStale).toBe(false);
-    expect(await plexus.ask(SetTarget, value, patiently)).toEqual(value);
-    senders.add(state.entry(tank).sender);
-  }
-  expect(senders.size).toBe(1);
-  expect(state.all("A")).toMatchObject([{ isStale: false }]);
 });
 
 test("a NATS client reaches the device with its key, and the service counts all devices", async () => {

@@ -1,32 +1,30 @@
 /** Python services copy the headers of a request into their reply, and into an event. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import * as current from "plexo";
+import { Namespace, Neuron, openGanglion, Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { z } from "zod";
 import { endWithUs } from "../../support/end-with-us.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import { setUpNatsPy } from "../../support/set-up/nats-py.ts";
 import { setUpPaho } from "../../support/set-up/paho.ts";
 import { startMosquitto } from "../mqtt/broker.ts";
 import { startServer } from "./server.ts";
 
-const ours = { ...current, jsonCodec };
 const peers = "test/services/interop/peers";
 
-function typeOf(name, unit, library = ours) {
-  const codec = library.jsonCodec(z.number().meta({ unit }));
-  const brewery = new library.Namespace("dev.brewery");
-  return new library.Neuron(name, brewery, codec, { mismatch: "refuse" });
+function typeOf(name, unit) {
+  const codec = jsonCodec(z.number().meta({ unit }));
+  const brewery = new Namespace("dev.brewery");
+  return new Neuron(name, brewery, codec, { mismatch: "refuse" });
 }
 
-function dosingIn(unit, library = ours) {
-  return new library.Question(typeOf("Dose", "l", library), typeOf("Dosed", unit, library));
+function dosingIn(unit) {
+  return new Question(typeOf("Dose", "l"), typeOf("Dosed", unit));
 }
 
-async function join(url, library = ours) {
-  const plexus = new library.Plexus({ ganglia: [await library.openGanglion(url)] });
+async function join(url) {
+  const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
   const incidents = [];
   plexus.on("incident", ({ kind }) => void incidents.push(kind));
   onTestFinished(() => plexus.close());
@@ -74,12 +72,10 @@ describe.each([
     });
   });
 
-  test("a reply of plexo 0.5 keeps its schema id", async () => {
-    const [release, url] = [new ReleasedPackage("b96e2754"), await startBroker()];
-    onTestFinished(() => release.remove());
-    const old = { ...(await release.load("index")), ...(await release.load("codec/json")) };
-    const [{ plexus: pump }, { plexus: panel }] = [await join(url, old), await join(url)];
-    await pump.answer(dosingIn("l", old), (litres) => litres).ready;
+  test("a reply of plexo keeps its schema id", async () => {
+    const url = await startBroker();
+    const [{ plexus: pump }, { plexus: panel }] = [await join(url), await join(url)];
+    await pump.answer(dosingIn("l"), (litres) => litres).ready;
     await pump.flush();
     const options = { subject, timeoutMs: 60_000 };
     expect(await panel.ask(dosingIn("l"), 1, options)).toBe(1);

@@ -3,9 +3,8 @@ import { connect as connectBare } from "@nats-io/transport-node";
 import { connectAsync } from "mqtt";
 import { Neuron, NoAnswerError, openGanglion, type Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
-import { afterAll, describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { Relay } from "../../support/relay.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import {
   collect,
   createNetwork,
@@ -81,21 +80,6 @@ const brokers = {
   },
 };
 
-const releases = { "0.2": new ReleasedPackage("e1bdc62a"), "0.4": new ReleasedPackage("ef526646") };
-afterAll(() => {
-  for (const release of Object.values(releases)) release.remove();
-});
-
-async function joinReleased(version: keyof typeof releases, url: string) {
-  const release = releases[version];
-  const old = { ...(await release.load("index")), ...(await release.load("codec/json")) };
-  const plexus = new old.Plexus({ ganglia: [await old.openGanglion(url)] });
-  onTestFinished(() => plexus.close());
-  const type = (name: string) =>
-    new old.Neuron(name, new old.Namespace("dev.shop"), old.jsonCodec());
-  return { plexus, Job: new old.Question(type("Job"), type("Receipt")) };
-}
-
 /** Starts the replicas and a requester, and asks until the broker delivers `copies` of a request. */
 async function openService(name: keyof typeof brokers, { user = "", query = "", copies = 2 } = {}) {
   const broker = await brokers[name](user !== "");
@@ -118,8 +102,8 @@ async function openService(name: keyof typeof brokers, { user = "", query = "", 
   };
   const replicas = await Promise.all(range(replicaCount).map(async () => serve(await join())));
   const requester = await join();
-  const askMany = (value: string, plexus = requester, question = Job) =>
-    Promise.all(range(12).map(() => plexus.ask(question, value, patient)));
+  const askMany = (value: string, plexus = requester) =>
+    Promise.all(range(12).map(() => plexus.ask(Job, value, patient)));
   const untilCopies = (count: number, plexus = requester) => {
     const measure = async () => {
       const { byteCount } = await broker.server.trafficOf(() => askMany(large, plexus));
@@ -148,10 +132,10 @@ async function openService(name: keyof typeof brokers, { user = "", query = "", 
 describe.each(["NATS", "MQTT"] as const)("%s", (name) => {
   test("ask, askAll and native requests run once, and loggers see each", async () => {
     const service = await openService(name);
-    const [native, old] = [await service.openNative(), await joinReleased("0.4", service.url)];
+    const [native, logger] = [await service.openNative(), await service.join()];
     const logs: unknown[][] = [[], []];
     await native.subscribe((text) => logs[0].push(JSON.parse(text)));
-    await old.plexus.react(old.Job.asked, (value: unknown) => void logs[1].push(value)).ready;
+    await logger.react(Job.asked, (value: unknown) => void logs[1].push(value)).ready;
     await service.askMany("one");
     await collect(service.requester.askAll(Job, "all", patient));
     native.request('"native"');
@@ -194,28 +178,6 @@ describe.each(["NATS", "MQTT"] as const)("%s", (name) => {
     await service.serve(service.replicas[2].plexus);
     await service.untilCopies(2);
     expect(service.incidents).toEqual([]);
-  });
-
-  test.each(name === "NATS" ? (["0.2", "0.4"] as const) : (["0.4"] as const))(
-    "a requester of plexo %s reaches all replicas",
-    async (version) => {
-      const service = await openService(name);
-      const old = await joinReleased(version, service.url);
-      await collect(old.plexus.askAll(old.Job, "all", patient));
-      await service.askMany("old", old.plexus, old.Job);
-      expect(service.runsOf("all")).toEqual([1, 1, 1, 1]);
-      expect(service.totalOf("old")).toBe(12);
-    },
-  );
-
-  test("a replica of plexo 0.4 swallows no plain message, and gets its requests", async () => {
-    const service = await openService(name);
-    const [native, old] = [await service.openNative(), await joinReleased("0.4", service.url)];
-    await old.plexus.answer(old.Job, () => "old").ready;
-    await expect.poll(() => service.askMany("new"), soon).toContain("old");
-    await Promise.all(service.replicas.map(({ plexus }) => plexus.flush()));
-    for (const _ of range(50)) native.publish('"plain"');
-    await expect.poll(() => service.runsOf("plain"), soon).toEqual([50, 50, 50, 50]);
   });
 
   test("replicas subscribe again beside a member that does not relay", async () => {

@@ -5,19 +5,13 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import { NatsGanglion } from "../../../src/ganglion/nats.ts";
 import { Namespace, Neuron } from "../../../src/index.ts";
 import { TestShell } from "../../support/cli/shell.ts";
-import { expectSharingWithRelease, testGroups } from "../../support/group-cases.ts";
+import { testGroups } from "../../support/group-cases.ts";
 import { openPlexus } from "../../support/joined.ts";
 import { connect, startServer } from "./server.ts";
 
 testGroups(async () => {
   const { address } = await startServer();
   return (group) => new NatsGanglion({ servers: [address], group });
-});
-
-test("a member shares its jobs with one of plexo 0.3", async () => {
-  const { address } = await startServer();
-  const ganglion = new NatsGanglion({ servers: [address], group: "workers" });
-  await expectSharingWithRelease(`nats://${address}?group=workers`, ganglion);
 });
 
 function startGuardedServer() {

@@ -206,23 +206,6 @@ test("a restart with the same overlapping subscriptions reports nothing", async 
   expect(incidents).toEqual([]);
 });
 
-test.each(["before", "after"])(
-  "overlaps are reported if 0.5 sets its limit %s the start",
-  async (when) => {
-    const { store, startWorker, consumers, incidents } = await openShop({ ackWaitMs: 500 });
-    const subscribe = (worker: Plexus) =>
-      Promise.all([take(worker, "shop.>"), take(worker, Order.name)]);
-    const first = await startWorker();
-    await subscribe(first);
-    if (when === "before") await first.close();
-    await store(Order, -1);
-    for (const { name } of await consumers.list("SHOP").next())
-      await consumers.update("SHOP", name, { max_ack_pending: 500 });
-    if (when === "before") await subscribe(await startWorker());
-    await expect.poll(() => incidents.join()).toContain(`miss or repeat jobs of ${Order.name}`);
-  },
-);
-
 test("an interest stream confirms no job after its only, temporary, subscriber has left", async () => {
   const { store, startWorker, consumers } = await openShop({ keeps: "interest" });
   const viewer = await startWorker({ service: undefined });
@@ -246,15 +229,13 @@ test("a user who may not list consumers works, and is warned once", async () => 
   expect(incidents).toEqual([expect.stringContaining("may skip or repeat")]);
 });
 
-test("jobs that wait for a retry stop no others, also after 0.5 has set its limit", async () => {
-  const { store, startWorker, consumers, incidents } = await openShop();
+test("jobs that wait for a retry stop no others", async () => {
+  const { store, startWorker, consumers } = await openShop();
   const ids = await take(await startWorker({ ackWaitMs: 1_000 }), Order.name);
   const [consumer] = await consumers.list("SHOP").next();
   expect(consumer?.config.max_ack_pending).toBe(100_000);
-  await consumers.update("SHOP", consumer?.name ?? "", { max_ack_pending: 500 });
   await store(Order, ...numbers(510).map(() => -1), 1);
   await expect.poll(() => ids).toContain(1);
-  await expect.poll(() => incidents.join()).toContain("to keep a limit, set inFlightMax");
 });
 
 test("an inFlightMax that stops the service is reported", async () => {

@@ -2,13 +2,13 @@
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
+import { BrokeredControl } from "../../../src/ganglion/brokered/control-carrier.ts";
 import { Namespace, Neuron, openGanglion, Plexus, Question } from "../../../src/index.ts";
 import { fileStore } from "../../../src/store/index.ts";
 import { until } from "../../../src/testing/until.ts";
 import { jobOf } from "../../support/fleet.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import { startMosquitto } from "../mqtt/broker.ts";
 import { startServer } from "./server.ts";
 
@@ -18,9 +18,9 @@ const SetPoint = new Neuron("SetPoint", new Namespace("dev.brewery"), jsonCodec(
 const manual = readFileSync("docs/nats.md", "utf8") + readFileSync("docs/mqtt.md", "utf8");
 const blockOf = (start: string) => manual.slice(manual.indexOf(`\n${start}`)).split("```")[0];
 
-async function join(url: string, user: string, library = { Plexus, openGanglion }) {
-  const plexus = new library.Plexus({
-    ganglia: [await library.openGanglion(url, { user, password: "test" })],
+async function join(url: string, user: string) {
+  const plexus = new Plexus({
+    ganglia: [await openGanglion(url, { user, password: "test" })],
   });
   const incidents = [];
   plexus.on("incident", (incident) => incidents.push(incident));
@@ -73,7 +73,7 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (name, start
     );
   });
 
-  test("a reader cannot change state, whatever its version, and a writer cannot read it", async () => {
+  test("a reader cannot change state, with or without the option, and a writer cannot read it", async () => {
     const plainUrl = await startBroker();
     const url = `${plainUrl}?protectedState`;
     const [office, chiller, display, dial] = [
@@ -86,18 +86,10 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (name, start
     const [running, peeking] = [chiller.plexus.state(SetPoint), dial.plexus.state(SetPoint)];
     peeking.ready.catch(() => {});
     await running.ready;
-    // That release serves a value although the broker has refused it.
-    const release = new ReleasedPackage("ef526646");
-    onTestFinished(() => release.remove());
-    const old = { ...(await release.load("index")), ...(await release.load("codec/json")) };
-    const OldSetPoint = new old.Neuron(
-      "SetPoint",
-      new old.Namespace("dev.brewery"),
-      old.jsonCodec(),
-      { keep: "tank" },
-    );
-    const forger = await join(plainUrl, "display", old);
-    await forger.plexus.transmit(OldSetPoint, { tank: "A", celsius: 98 });
+    // These programs serve a value although the broker has refused it.
+    vi.spyOn(BrokeredControl.prototype, "messageRefused").mockImplementation(() => {});
+    const forger = await join(plainUrl, "display");
+    await forger.plexus.transmit(SetPoint, { tank: "A", celsius: 98 });
     await display.plexus.transmit(SetPoint, { tank: "A", celsius: 99 });
     await sleep(3_000);
     const late = (await join(url, "plant")).plexus.state(SetPoint);

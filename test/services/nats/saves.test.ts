@@ -6,6 +6,7 @@ import { systemClock } from "../../../src/io/clock.ts";
 import { Saves } from "../../../src/server/clients/saves.ts";
 import { Records } from "../../../src/server/store/records.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
+import { Wire } from "../../integration/client-server/wire.ts";
 import { Relay } from "../../support/relay.ts";
 import { manage } from "./brewery.ts";
 import { paceClockBy } from "./server.ts";
@@ -14,12 +15,10 @@ import {
   expectAll,
   pageOf,
   patiently,
-  released,
   startProgram,
   startReplica,
   startStream,
   Target,
-  targetIn,
   topic,
 } from "./settings-site.ts";
 
@@ -158,40 +157,26 @@ test("the server reports once for each stall that messages or requests have pass
   expect(kinds).toEqual([incident, incident]);
 });
 
-test("a message of a 0.7 client waits for a stalled save, and arrives once on another replica", async () => {
-  const library = await released("05e4eeb2", "client/index");
-  const { url } = await startStream();
-  const [first, next] = [
-    await startReplica(url, { clients }),
-    await startReplica(url, { clients }),
-  ];
-  const relay = await Relay.open();
-  onTestFinished(() => relay.close());
-  relay.target = { host: "127.0.0.1", port: Number(new URL(first.url).port) };
-  const page = library.connect(`ws://127.0.0.1:${relay.address.port}`);
-  page.on("incident", () => {});
-  onTestFinished(() => page.close({ lingerMs: 0 }));
-  const textType = (name: string) => new library.Neuron(name, "dev.brewery", library.stringCodec);
-  const note = textType("Note");
+test("a message of a client without readsAhead waits for a stalled save, which a request overtakes", async () => {
+  const { plexus, url } = await startReplica((await startStream()).url, { clients });
   const seen = [];
-  await next.plexus.react(Note, (text) => void seen.push(text)).ready;
-  await next.plexus.react(Target, ({ degrees }) => void seen.push(degrees)).ready;
-  first.plexus.answer(Check, (text) => text);
-  await page.transmit(note, "first");
+  await plexus.react(Note, (text) => void seen.push(text)).ready;
+  await plexus.react(Target, ({ degrees }) => void seen.push(degrees)).ready;
+  await plexus.answer(Check, (text) => text).ready;
+  const device = await Wire.connect(url);
+  const [target, note] = [device.declare(Target, { isDurable: true }), device.declare(Note)];
+  const question = { type: device.declare(Check.asked), replyType: device.declare(Check.answered) };
   const { resume } = stallNextSave();
-  const saving = page.transmit(targetIn(library), { tank: "A", degrees: 12 }, patiently);
-  // A request still overtakes the save.
-  await page.ask(new library.Question(textType("Check"), textType("Checked")), "", patiently);
+  device.send({ op: "publish", type: target, seq: ++device.seq }, { tank: "A", degrees: 12 });
+  const id = device.start({ op: "ask", ...question, timeoutMs: 60_000 }, "check");
+  await device.line({ op: "reply", id });
   const lines = vi.spyOn(Saves.prototype, "waitBefore");
-  onTestFinished(() => lines.mockRestore());
-  await page.transmit(note, "behind");
-  await expect.poll(() => lines.mock.calls.map(([{ op }]) => op)).toContain("publish");
-  relay.target = { host: "127.0.0.1", port: Number(new URL(next.url).port) };
-  relay.cut();
-  await saving;
-  await page.transmit(note, "last");
-  await expect.poll(() => seen).toEqual(["first", 12, "behind", "last"]);
+  const sending = device.publish(note, "behind");
+  await expect.poll(() => lines.mock.results).toMatchObject([{ value: expect.any(Promise) }]);
+  expect(seen).toEqual([]);
   resume();
+  expect(await sending).toMatchObject({ op: "ack" });
+  await expect.poll(() => seen).toEqual([12, "behind"]);
 });
 
 // Otherwise another replica publishes its copy of the value after the deletion.

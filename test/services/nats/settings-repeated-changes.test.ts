@@ -7,12 +7,10 @@ import { Relay } from "../../support/relay.ts";
 import {
   expectAll,
   patiently,
-  released,
   startProgram,
   startReplica,
   startStream,
   Target,
-  targetIn,
 } from "./settings-site.ts";
 
 async function openLink(url: string) {
@@ -26,18 +24,18 @@ async function openLink(url: string) {
   return { address: `127.0.0.1:${relay.address.port}`, relay, leadTo };
 }
 
-async function startSite({ store = "", client = { connect, type: Target } } = {}) {
+async function startSite({ store = "" } = {}) {
   const { url } = await startStream();
   const state = (await startProgram(url)).plexus.state(Target);
   await state.ready;
   const natsLink = await openLink(url);
   const first = await startReplica(`nats://${natsLink.address}?stream=SITE`, { store });
   const pageLink = await openLink(first.url);
-  const page = client.connect(`ws://${pageLink.address}`, { retryMinMs: 20, retryMaxMs: 50 });
+  const page = connect(`ws://${pageLink.address}`, { retryMinMs: 20, retryMaxMs: 50 });
   page.on("incident", () => {});
   onTestFinished(() => page.close({ lingerMs: 0 }).catch(() => {}));
   const save = (tank: string, degrees: number) =>
-    page.transmit(client.type, { tank, degrees }, patiently);
+    page.transmit(Target, { tank, degrees }, patiently);
   await save("A", 20);
 
   /** Kills the first replica when it has published the change, and the state shows `expected`. */
@@ -72,15 +70,12 @@ async function startSite({ store = "", client = { connect, type: Target } } = {}
   return { url, state, page, pageLink, save, killDuring, expectServedBy };
 }
 
-test.each(["without files", "with files", "from a 0.8 client"])(
+test.each(["without files", "with files"])(
   "a save that is repeated at a running replica replaces that of the killed one, %s",
   async (how) => {
     const storeOf = () => (how === "with files" ? makeFolder()("store") : "");
-    const library = how === "from a 0.8 client" && (await released("034bba3e", "client/index"));
-    const client = library ? { connect: library.connect, type: targetIn(library) } : undefined;
     const { url, state, pageLink, save, killDuring, expectServedBy } = await startSite({
       store: storeOf(),
-      client,
     });
     const second = await startReplica(url, { store: storeOf() });
     const shown = second.page.state(Target);

@@ -1,11 +1,10 @@
 /** On a broker, a monitor gets a new sender's description without disturbing the other programs. */
 import { Neuron, openGanglion } from "plexo";
 import { avroCodec } from "plexo/avro";
-import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, inject, test, vi } from "vitest";
 import { home, observeAt } from "../../support/monitor/observed.ts";
 import { Mosquitto } from "../../support/mosquitto.ts";
 import { NatsServer } from "../../support/nats-server.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import { setUpMosquitto } from "../../support/set-up/mosquitto.ts";
 import { quietPlexus } from "../../support/wired.ts";
 
@@ -48,17 +47,14 @@ describe.each(["nats", "mqtt"])("on %s", (kind) => {
     expect(earlyCount).toBeLessThanOrEqual(1);
   });
 
-  test("a sender of plexo 0.4, which sends no query, is still asked at once", async () => {
-    const released = new ReleasedPackage("ef526646");
-    onTestFinished(() => released.remove());
-    const [old, { jsonCodec }] = [await released.load("index"), await released.load("codec/json")];
+  test("a sender that the router does not know yet is still asked at once", async () => {
     const { programs, plexus } = await observeAt(url, { skipsCounters: true });
-    const sender = new old.Plexus({ name: "old", ganglia: [await old.openGanglion(url)] });
-    onTestFinished(() => sender.close());
+    const sender = await start("unknown");
     const { router } = await plexus.internals.control.load();
+    vi.spyOn(router, "renewAt").mockReturnValue(false);
     const renew = vi.spyOn(router, "renew");
-    await sender.transmit(new old.Neuron("Old", new old.Namespace("dev.test"), jsonCodec()), 1);
-    await expect.poll(programs).toContain("old joined");
+    await sender.transmit(typeOf(0), { level: 1 });
+    await expect.poll(programs).toContain("unknown joined");
     expect(renew).toHaveBeenCalled();
   });
 });

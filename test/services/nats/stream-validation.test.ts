@@ -30,14 +30,13 @@ test.each([
   ]);
 });
 
-test("a service with a prefix goes on where a released version has left off", async () => {
+test("a service with a prefix goes on at a stored consumer whose name lacks the prefix", async () => {
   const server = await startServer({ jetstream: true });
   const prefix = "plant7";
   const sender = await join(server, {}, { prefix });
   await sendCounts(sender.ganglion, 3);
   await sender.ganglion.flush();
   const { consumers } = await manage(server.address);
-  // It left the prefix out of the name.
   await consumers.add(name, {
     durable_name: consumerNameOf("billing", topic),
     ack_policy: "explicit",
@@ -56,7 +55,7 @@ test("a service with a prefix goes on where a released version has left off", as
   );
 });
 
-test("released versions find a service with a prefix that has the stream for itself", async () => {
+test("a consumer's name lacks the prefix if that has the stream for itself", async () => {
   const server = await startServer({ jetstream: true });
   await countsOf(await join(server, { service: "billing" }, { prefix: "plant7" }));
   const { consumers } = await manage(server.address);

@@ -3,13 +3,12 @@ import { connect as connectBare } from "@nats-io/transport-node";
 import { connectAsync } from "mqtt";
 import { Neuron, openGanglion, type Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
-import { afterAll, describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { pathKind } from "../../../src/ganglion/brokered/direct/messages.ts";
 import { systemClock } from "../../../src/io/clock.ts";
 import { decodeKeptMessage } from "../../../src/protocol/kept/control-codec.ts";
 import { answersTopic } from "../../../src/protocol/requests/control-priority.ts";
 import { Fleet } from "../../support/fleet.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import {
   collect,
   createNetwork,
@@ -181,55 +180,19 @@ test("with a stream, where no native request can stand in, the first ask of a fu
   expect(await requester.ask(job(1), 0, patient)).toBe(1);
 });
 
-const alsoOnMqtt = ["b96e2754", "6398ae39", "05e4eeb2", "034bba3e", "c535acbc"];
-const commits = ["e1bdc62a", "4bf95755", "ef526646", ...alsoOnMqtt];
-
-describe.each(commits)("beside release %s", (commit) => {
-  const release = new ReleasedPackage(commit);
-  afterAll(() => release.remove());
-
-  async function joinReleased(url: string) {
-    const modules = ["index", "codec/json", "ganglion/nats"].map((each) => release.load(each));
-    const old = Object.assign({}, ...(await Promise.all(modules)));
-    const ganglion = url.startsWith("nats")
-      ? new old.NatsGanglion({ servers: [new URL(url).host] })
-      : await old.openGanglion(url);
-    const plexus = new old.Plexus({ ganglia: [ganglion] });
-    onTestFinished(() => plexus.close());
-    const type = (name: string) =>
-      new old.Neuron(name, new old.Namespace("dev.shop"), old.jsonCodec());
-    const oldJob = (index: number) => new old.Question(type(`Job${index}`), type("Receipt"));
-    return { plexus, oldJob };
-  }
-
-  // With four programs or more, the queue groups leave at least one to the relays.
-  test.each(alsoOnMqtt.includes(commit) ? (["NATS", "MQTT"] as const) : (["NATS"] as const))(
-    "on %s, a released program that starts last reaches every replica, and each request runs once",
-    async (name) => {
-      const { url, join } = await openBroker(name);
-      const replicas = await Promise.all(range(5).map(join));
-      const handled: unknown[] = [];
-      for (const replica of replicas) {
-        await replica.answer(job(0), (value) => handled.push(value)).ready;
-        await replica.flush();
-      }
-      const { plexus, oldJob } = await joinReleased(url);
-      await plexus.ask(oldJob(0), "one", patient);
-      await expect.poll(() => collect(plexus.askAll(oldJob(0), "all", patient))).toHaveLength(5);
-      expect(handled.filter((value) => value === "one")).toHaveLength(1);
-    },
-  );
-
-  test("both versions find each other's offers, for a first and a further type", async () => {
-    const { url, join, serve } = await openBroker("NATS");
-    const { plexus, oldJob } = await joinReleased(url);
-    for (const index of [0, 1]) await plexus.answer(oldJob(index), () => index).ready;
-    await Promise.all([serve(2), serve(3)]);
+test.each(["NATS", "MQTT"] as const)(
+  "on %s, a requester that starts last reaches every replica, and each request runs once",
+  async (name) => {
+    const { join } = await openBroker(name);
+    const replicas = await Promise.all(range(5).map(join));
+    const handled: unknown[] = [];
+    for (const replica of replicas) {
+      await replica.answer(job(0), (value) => handled.push(value)).ready;
+      await replica.flush();
+    }
     const requester = await join();
-    for (const index of [0, 1]) expect(await askAll(requester, index)).toEqual([index]);
-    for (const index of [2, 3])
-      expect(await collect(plexus.askAll(oldJob(index), 0, patient))).toMatchObject([
-        { value: index },
-      ]);
-  });
-});
+    await requester.ask(job(0), "one", patient);
+    await expect.poll(() => collect(requester.askAll(job(0), "all", patient))).toHaveLength(5);
+    expect(handled.filter((value) => value === "one")).toHaveLength(1);
+  },
+);

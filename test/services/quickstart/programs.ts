@@ -40,10 +40,10 @@ export async function publish(
   endpoint: Endpoint,
   version: Version,
   degrees: number,
-  { awaitsReady = true, receivers }: { awaitsReady?: boolean; receivers?: number } = {},
+  { awaitsReady = true }: { awaitsReady?: boolean } = {},
 ): Promise<void> {
   const [file, ...args] = commandOf("publisher", endpoint);
-  args.push(version, `${degrees}`, ...(awaitsReady ? [`${receivers ?? "default"}`] : []));
+  args.push(version, `${degrees}`, ...(awaitsReady ? ["ready"] : []));
   await promisify(execFile)(file, args, { timeout: 60_000 });
 }
 

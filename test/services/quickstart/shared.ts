@@ -5,7 +5,7 @@ import * as z from "zod";
 
 const celsius = z.object({ tank: z.string(), degrees: z.number().meta({ unit: "°C" }) });
 
-export const readings = {
+const readings = {
   celsius,
   fahrenheit: celsius.extend({ degrees: z.number().meta({ unit: "°F" }) }),
   kelvin: celsius.extend({ degrees: z.number().meta({ unit: "K" }) }),

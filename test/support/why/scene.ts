@@ -7,8 +7,6 @@ import type { TestContext } from "vitest";
 import type * as z from "zod";
 import { topic } from "./network.ts";
 
-const current = { ...plexo, jsonCodec };
-
 export const anyPort = "pubsub://127.0.0.1:0";
 
 type Way = string | readonly [url: string, options: plexo.OpenOptions];
@@ -16,26 +14,21 @@ type Bound = Ganglion & { readonly address?: { readonly port: number } };
 
 export class Scene {
   readonly #stops: (() => unknown)[] = [];
-  readonly #api: typeof current;
 
-  /**
-   * @param context Concurrent tests need the `onTestFinished` of their own context.
-   * @param api The entry points `plexo` and `plexo/json` of the release that the programs use.
-   */
-  constructor(context: TestContext, api = current) {
-    this.#api = api;
+  /** @param context Concurrent tests need the `onTestFinished` of their own context. */
+  constructor(context: TestContext) {
     context.onTestFinished(async () => {
       for (const stop of this.#stops.toReversed()) await stop();
     });
   }
 
   neuron(name: string, schema?: z.ZodType): plexo.Neuron {
-    const { Neuron, Namespace, jsonCodec: codec } = this.#api;
-    return new Neuron(name, new Namespace("dev.brewery"), schema ? codec(schema) : codec());
+    const codec = schema ? jsonCodec(schema) : jsonCodec();
+    return new plexo.Neuron(name, new plexo.Namespace("dev.brewery"), codec);
   }
 
   async open(name: string, ways: readonly Way[], options: PlexusOptions = {}) {
-    const { Plexus, openGanglion } = this.#api;
+    const { Plexus, openGanglion } = plexo;
     const ganglia: Bound[] = await Promise.all(
       ways.map((way) => (typeof way === "string" ? openGanglion(way) : openGanglion(...way))),
     );
@@ -80,7 +73,7 @@ export class Scene {
     const store = await this.open("store", ["pair://127.0.0.1:0?bind"]);
     const url = `pair://${store.address}`;
     const till = await this.open("till", [url]);
-    const question = new this.#api.Question(this.neuron("Temperature"), this.neuron("Level"));
+    const question = new plexo.Question(this.neuron("Temperature"), this.neuron("Level"));
     const shop = {
       timeoutMs: 60_000,
       handle: (_value: unknown, _call: QuestionCall): unknown => 1,
