@@ -1,7 +1,7 @@
 /** InteropCase: one plot, played by two peers in one setting. */
-import { otherAct, type Setting, takesPart } from "./encounter.ts";
+import { otherAct, type Setting } from "./encounter.ts";
 import type { FormName } from "./foos.ts";
-import { type Act, isReleased, type Peer, type Transport } from "./peer.ts";
+import type { Act, Peer, Transport } from "./peer.ts";
 import { malformed, strangers, unreadable } from "./plots/disturbance.ts";
 import { early, exchange, segments } from "./plots/exchange.ts";
 import { late } from "./plots/late.ts";
@@ -36,25 +36,11 @@ export const roles: Readonly<Record<Transport, readonly [string, string]>> = {
 
 const transports: readonly Transport[] = ["pair", "pubsub"];
 const forms: readonly FormName[] = ["json", "json-alias", "string", "pickle"];
-const laterReleases = [
-  "released-0.2",
-  "released-0.3",
-  "released-0.4",
-  "released-0.5",
-  "released-0.6",
-  "released-0.7",
-  "released-0.8",
-  "released-0.9",
-] as const;
 const acts: readonly Act[] = ["sender", "responder"];
 
 /** Every plot with every two peers in every suitable setting. */
 export function casesOf(peers: readonly Peer[]): readonly InteropCase[] {
-  // One codec is enough for the later releases. The first release is also tested with text.
-  const settings = settingsOf(peers).filter(
-    (setting) => setting.form === "json" || !laterReleases.some((name) => takesPart(name, setting)),
-  );
-  return settings.flatMap((setting) =>
+  return settingsOf(peers).flatMap((setting) =>
     plots.filter((plot) => plot.suits(setting)).map((plot) => ({ setting, plot })),
   );
 }
@@ -77,14 +63,14 @@ function settingsOf(peers: readonly Peer[]): readonly Setting[] {
 
 /**
  * Every two peers in both orders, and plexo with itself. Foreign peers are not tested with themselves,
- * and the releases are tested only with the current code.
+ * and the previous release is tested only with the current code.
  */
 function couples(peers: readonly Peer[]): readonly (readonly [binding: Peer, connecting: Peer])[] {
   return peers.flatMap((one, index) =>
     peers
       .slice(index)
       .filter((two) => one !== two || one.name === "ours")
-      .filter((two) => ![one, two].some(isReleased) || isOurs(one, two))
+      .filter((two) => !includes("previous", one, two) || includes("ours", one, two))
       .flatMap((two): [Peer, Peer][] =>
         one === two
           ? [[one, two]]
@@ -96,8 +82,8 @@ function couples(peers: readonly Peer[]): readonly (readonly [binding: Peer, con
   );
 }
 
-function isOurs(...peers: readonly Peer[]): boolean {
-  return peers.some(({ name }) => name === "ours");
+function includes(wanted: Peer["name"], ...peers: readonly Peer[]): boolean {
+  return peers.some(({ name }) => name === wanted);
 }
 
 /** The name of a case, which is unique. It begins with the most general part. */

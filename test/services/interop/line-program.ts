@@ -59,10 +59,6 @@ export abstract class LineProgram<Line extends { readonly event: string }>
     for (const command of commands) this.#child.stdin?.write(`${JSON.stringify(command)}\n`);
   }
 
-  signal(signal: NodeJS.Signals): void {
-    this.#child.kill(signal);
-  }
-
   /** Closes its input, and waits until the process ends by itself. Rejects if it does not, or fails. */
   async finish(): Promise<void> {
     this.#child.stdin?.end();

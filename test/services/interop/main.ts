@@ -30,27 +30,19 @@ import { type Played, playAll } from "./play-all.ts";
 import type { Playable } from "./playable.ts";
 import { podpingCasesOf } from "./podping/cases.ts";
 import { pythonCasesOf } from "./python/cases.ts";
+import { quickstartCases } from "./quickstart/cases.ts";
 import { requestCasesOf } from "./requests/cases.ts";
 import { type InteropScene, nameOf as nameOfScene } from "./scenes/scene.ts";
 import { scenesOf } from "./scenes/scenes.ts";
 import { Stage } from "./scenes/stage.ts";
-import { leftOutReleases, quickSelectionOf } from "./selection.ts";
+import { quickSelectionOf } from "./selection.ts";
 import { peerInPython } from "./set-up/in-python.ts";
-import { setUpReleased } from "./set-up/released.ts";
+import { setUpPrevious } from "./set-up/previous.ts";
 import { setUpRust } from "./set-up/rust.ts";
 import { legendOf, tablesOf } from "./table.ts";
 
 /** Run one after the other, because they may all install system packages. */
 const setUps = {
-  released: () => setUpReleased("released"),
-  "released-0.2": () => setUpReleased("released-0.2"),
-  "released-0.3": () => setUpReleased("released-0.3"),
-  "released-0.4": () => setUpReleased("released-0.4"),
-  "released-0.5": () => setUpReleased("released-0.5"),
-  "released-0.6": () => setUpReleased("released-0.6"),
-  "released-0.7": () => setUpReleased("released-0.7"),
-  "released-0.8": () => setUpReleased("released-0.8"),
-  "released-0.9": () => setUpReleased("released-0.9"),
   original: async () => peerInPython("original", await setUpOriginal()),
   pyzmq: async () => peerInPython("pyzmq", await setUpPyzmq(), "envelopes packed by hand"),
   rust: setUpRust,
@@ -67,10 +59,9 @@ const words = process.argv.slice(2).filter((each) => !options.includes(each));
 const isQuick = process.argv.includes("--quick");
 
 const startedMs = performance.now();
-const peers: Peer[] = [ours];
+const peers: Peer[] = [ours, setUpPrevious()];
 const missing: CaseResult[] = [];
 for (const [name, setUp] of Object.entries(setUps)) {
-  if (isQuick && leftOutReleases.includes(name)) continue;
   const peer = await unlessMissing(name, setUp);
   if (peer !== undefined) peers.push(peer);
 }
@@ -88,9 +79,7 @@ for (const { name, detail } of missing) console.log(`\nleft out: ${name}: ${deta
 
 if (process.argv.includes("--set-up"))
   process.exit(missing.length > 0 && peersArePromised() ? 1 : 0);
-const isWanted = (name: string): boolean =>
-  words.every((word) => name.includes(word)) &&
-  !(isQuick && leftOutReleases.some((release) => name.includes(release)));
+const isWanted = (name: string): boolean => words.every((word) => name.includes(word));
 const cases = (isQuick ? quickSelectionOf(casesOf(peers)) : casesOf(peers)).filter((each) =>
   isWanted(`${each.plot.column}; ${nameOf(each)}`),
 );
@@ -100,6 +89,7 @@ const allScenes = scenesOf(peers)
 const scenes = allScenes.filter(({ isStorm }) => !isStorm);
 const storms = allScenes.filter(({ isStorm }) => isStorm);
 const exampleCases = [
+  ...quickstartCases,
   ...conversationCasesOf(peers),
   ...podpingCasesOf(peers),
   ...pythonCasesOf(peers),

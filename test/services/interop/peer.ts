@@ -15,20 +15,7 @@ type ProgramName = Act | "plexus" | "proxy" | "foo_responder" | "podping_front" 
 type Command = readonly [file: string, ...args: string[]];
 
 export interface Peer {
-  readonly name:
-    | "ours"
-    | "released"
-    | "released-0.2"
-    | "released-0.3"
-    | "released-0.4"
-    | "released-0.5"
-    | "released-0.6"
-    | "released-0.7"
-    | "released-0.8"
-    | "released-0.9"
-    | "original"
-    | "pyzmq"
-    | "rust";
+  readonly name: "ours" | "previous" | "original" | "pyzmq" | "rust";
   /** Its implementation, with versions. */
   readonly description: string;
   /** The command that starts a program. */
@@ -40,9 +27,5 @@ export interface Peer {
  * sockets.
  */
 export function isPlexo(peer: Peer): boolean {
-  return peer.name === "ours" || isReleased(peer) || peer.name === "original";
-}
-
-export function isReleased({ name }: Peer): boolean {
-  return name.startsWith("released");
+  return peer.name === "ours" || peer.name === "previous" || peer.name === "original";
 }

@@ -1,4 +1,5 @@
-/** Versions: runs programs of the current code and of the releases together, on any transport. */
+/** Versions: runs programs of the current code and of the previous release together, on any transport. */
+import { randomUUID } from "node:crypto";
 import { fileURLToPath } from "node:url";
 import { freePort } from "../../support/free-port.ts";
 import { Mosquitto } from "../../support/mosquitto.ts";
@@ -6,10 +7,10 @@ import { NatsServer } from "../../support/nats-server.ts";
 import type { MosquittoProgram } from "../../support/set-up/mosquitto.ts";
 import type { NatsServerProgram } from "../../support/set-up/nats-server.ts";
 import type { Playable } from "./playable.ts";
-import { programOfReleased, type Release } from "./set-up/released.ts";
+import { programOfPrevious } from "./set-up/previous.ts";
 
-export type Version = "ours" | Release;
-type Transport = "pair" | "pubsub" | "multicast" | "nats" | "mqtt" | "websocket";
+export type Version = "ours" | "previous";
+type Transport = "mesh" | "pair" | "pubsub" | "multicast" | "nats" | "mqtt" | "websocket";
 
 /** A server is undefined if it could not be set up. */
 export interface Servers {
@@ -27,23 +28,24 @@ export function commandOf(
   const file =
     version === "ours"
       ? fileURLToPath(new URL(`./peers/ours/${program}.js`, import.meta.url))
-      : programOfReleased(program, version);
+      : programOfPrevious(program);
   return [process.execPath, file, argument, ...urls.map((url) => JSON.stringify({ url }))];
 }
 
-/** One case for each transport that a release has. A transport is left out if its server is missing. */
+/** A mesh that stays on this machine, and meets no other case. */
+export function newMeshUrl(): string {
+  return `mesh://${randomUUID().slice(0, 23)}?interface=127.0.0.1&port=0`;
+}
+
+/** One case for each transport. A transport is left out if its server is missing. */
 export function onEachTransport(
   servers: Servers,
-  release: Version,
   nameOf: (transport: string) => string,
   play: (testbed: Testbed) => Promise<void>,
 ): readonly Playable[] {
-  const transports: Transport[] = ["pair", "pubsub", "multicast"];
+  const transports: Transport[] = ["mesh", "pair", "pubsub", "multicast", "websocket"];
   if (servers.nats !== undefined) transports.push("nats");
-  if (release !== "released" && release !== "released-0.2") {
-    transports.push("websocket");
-    if (servers.mosquitto !== undefined) transports.push("mqtt");
-  }
+  if (servers.mosquitto !== undefined) transports.push("mqtt");
   return transports.map((transport) => ({
     name: nameOf(transport),
     play: async () => {
@@ -78,6 +80,7 @@ export class Testbed implements AsyncDisposable {
   /** The URLs for each member of a new network. With pairs and WebSocket, the first member is the hub of a star. */
   async network(size: number): Promise<string[][]> {
     const forAll = (url: string): string[][] => Array.from({ length: size }, () => [url]);
+    if (this.transport === "mesh") return forAll(newMeshUrl());
     if (this.transport === "multicast") {
       return forAll(`multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`);
     }

@@ -1,5 +1,5 @@
 /**
- * Kept values beside programs that do not know them. Each case is played twice, with values that are kept and
+ * Kept values beside programs that do not use them. Each case is played twice, with values that are kept and
  * followed and without: others must hear, count and report the same.
  */
 import { setTimeout as passed } from "node:timers/promises";
@@ -8,7 +8,7 @@ import { freePort } from "../../../support/free-port.ts";
 import { checkSame } from "../check-same.ts";
 import type { Peer } from "../peer.ts";
 import type { Playable } from "../playable.ts";
-import { programOfReleased } from "../set-up/released.ts";
+import { programOfPrevious } from "../set-up/previous.ts";
 import { KeptProgram } from "./program.ts";
 
 type Transport = "pair" | "pubsub" | "multicast";
@@ -18,7 +18,7 @@ type Mode = "kept" | "plain";
 interface Other {
   readonly hears: boolean;
   readonly sends: boolean;
-  /** Whether it is a plexus of the first release, which counts what it gets. */
+  /** Whether it is a plexus of the previous release, which counts what it gets. */
   readonly counts: boolean;
   command(url: string): readonly [string, ...string[]];
 }
@@ -39,7 +39,7 @@ export function keptCasesOf(peers: readonly Peer[]): readonly Playable[] {
   return transports.flatMap((transport) =>
     peers.flatMap((peer) =>
       Object.entries(othersOf(peer))
-        .filter(() => transport !== "multicast" || peer.name === "released")
+        .filter(() => transport !== "multicast" || peer.name === "previous")
         .map(([what, other]) => ({
           name: `kept values; ${transport}; ${what} notices nothing of them, and what it sends is followed`,
           play: () => play(transport, other),
@@ -50,9 +50,9 @@ export function keptCasesOf(peers: readonly Peer[]): readonly Playable[] {
 
 function othersOf(peer: Peer): Readonly<Record<string, Other>> {
   const { name } = peer;
-  if (name === "released") {
+  if (name === "previous") {
     const command = (url: string) =>
-      [process.execPath, programOfReleased("kept"), "plain", JSON.stringify({ url })] as const;
+      [process.execPath, programOfPrevious("kept"), "plain", JSON.stringify({ url })] as const;
     return { [name]: { hears: true, sends: true, counts: true, command } };
   }
   if (name === "original") {

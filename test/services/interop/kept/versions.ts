@@ -1,4 +1,4 @@
-/** Messages and kept values between the current code and the releases, in both directions. */
+/** Messages and kept values between the current code and the previous release, in both directions. */
 import { checkSame } from "../check-same.ts";
 import type { Playable } from "../playable.ts";
 import {
@@ -10,26 +10,14 @@ import {
 } from "../versions.ts";
 import { KeptProgram } from "./program.ts";
 
-const releases = [
-  "released-0.2",
-  "released-0.3",
-  "released-0.4",
-  "released-0.5",
-  "released-0.6",
-  "released-0.7",
-  "released-0.8",
-  "released-0.9",
-] as const;
-
 export function keptVersionCasesOf(servers: Servers): readonly Playable[] {
-  const cases = (release: Version, publisher: Version, subscriber: Version) =>
+  const cases = (publisher: Version, subscriber: Version) =>
     onEachTransport(
       servers,
-      release,
       (transport) => `kept values; ${transport}; ${publisher} keeps, ${subscriber} subscribes`,
       (testbed) => play(testbed, publisher, subscriber),
     );
-  return releases.flatMap((old) => [...cases(old, old, "ours"), ...cases(old, "ours", old)]);
+  return [...cases("previous", "ours"), ...cases("ours", "previous")];
 }
 
 async function play(testbed: Testbed, publishes: Version, subscribes: Version): Promise<void> {

@@ -25,22 +25,22 @@ type Type = (typeof types)[number];
 type Cast = Partial<Readonly<Record<MemberKind, number>>>;
 
 /**
- * @param python A Python with the original, and a pyzmq that supports EPGM. Without it, only the first
- *   release takes part.
+ * @param python A Python with the original, and a pyzmq that supports EPGM. Without it, only the
+ *   previous release takes part.
  */
 export function multicastCasesOf(python: string | undefined): readonly Playable[] {
-  const withReleased = [1, 2].map((count) => together(python, { ours: count, released: count }));
-  if (python === undefined) return withReleased;
+  const withPrevious = [1, 2].map((count) => together(python, { ours: count, previous: count }));
+  if (python === undefined) return withPrevious;
   const withOriginal = counts.flatMap((ours) =>
     counts.map((original) => together(python, { ours, original })),
   );
-  return [...withReleased, ...withOriginal];
+  return [...withPrevious, ...withOriginal];
 }
 
 function together(python: string | undefined, cast: Cast): Playable {
-  const { ours, released, original } = cast;
+  const { ours, previous, original } = cast;
   const others =
-    released === undefined ? `${original} of the original` : `${released} of the released version`;
+    previous === undefined ? `${original} of the original` : `${previous} of the previous release`;
   return {
     name: `multicast; ${ours} of ours and ${others} agree and talk`,
     play: async () => {
@@ -60,7 +60,7 @@ class Company implements AsyncDisposable {
 
   /** Starts the members. Resolves when all of them hear each other. */
   static async gather(python: string | undefined, cast: Cast): Promise<Company> {
-    const kinds = (["ours", "released", "original"] as const).flatMap((kind) =>
+    const kinds = (["ours", "previous", "original"] as const).flatMap((kind) =>
       Array<MemberKind>(cast[kind] ?? 0).fill(kind),
     );
     const lan = await Lan.open({ near: kinds.map((kind, index) => `${kind}${index}`) });

@@ -1,12 +1,12 @@
-/** Member: a program on its own host with a multicast node, of this package, its first release or the original. */
+/** Member: a program on its own host with a multicast node, of this package, its previous release or the original. */
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Host } from "../epgm/lan.ts";
 import { LineProgram } from "../line-program.ts";
 import type { MulticastCommand, MulticastSettings } from "../peers/ours/multicast.ts";
-import { programOfReleased } from "../set-up/released.ts";
+import { programOfPrevious } from "../set-up/previous.ts";
 
-export type MemberKind = "ours" | "released" | "original";
+export type MemberKind = "ours" | "previous" | "original";
 
 /** The address of a type at a member, and how long it took to get it. */
 export interface Adapted {
@@ -136,8 +136,8 @@ function programOf(kind: MemberKind, python = "python3"): readonly [string, ...s
         process.execPath,
         fileURLToPath(new URL("../peers/ours/multicast.js", import.meta.url)),
       ];
-    case "released":
-      return [process.execPath, programOfReleased("multicast")];
+    case "previous":
+      return [process.execPath, programOfPrevious("multicast")];
     case "original":
       // -B: writes no compiled files beside the sources.
       return [python, "-B", resolve("test/services/interop/peers/original/multicast.py")];

@@ -3,9 +3,9 @@
  * result.
  */
 import { checkSame } from "../check-same.ts";
-import { Encounter, nodeIdUsual, otherAct, type Setting } from "../encounter.ts";
+import { Encounter, nodeIdUsual, otherAct, type Setting, takesPart } from "../encounter.ts";
 import { barFor, probeOf } from "../foos.ts";
-import { type Act, isReleased } from "../peer.ts";
+import type { Act } from "../peer.ts";
 import type { Program } from "../program.ts";
 
 /** The number of messages of each type in a case. */
@@ -119,7 +119,7 @@ export function checkIncidents(
       (each) =>
         !each.startsWith("connection-") &&
         // A plexo peer that is killed has not confirmed the last messages.
-        !([setting.sender, setting.responder].some(isReleased) && each === "dropped unconfirmed") &&
+        !(takesPart("previous", setting) && each === "dropped unconfirmed") &&
         !(setting.transport === "pubsub" && each === "dropped unclaimed"),
     );
     checkSame(`incidents of ours, the ${act}`, others, wanted[act] ?? []);

@@ -1,14 +1,7 @@
-/** Request/reply between the current code and the releases. The protocol of 0.2 is the fallback. */
+/** Request/reply between the current code and the previous release. */
 import { checkSame } from "../check-same.ts";
-import { KeptProgram } from "../kept/program.ts";
 import type { Playable } from "../playable.ts";
-import {
-  commandOf,
-  onEachTransport,
-  type Servers,
-  type Testbed,
-  type Version,
-} from "../versions.ts";
+import { onEachTransport, type Servers, type Testbed, type Version } from "../versions.ts";
 import { RequestProgram } from "./program.ts";
 import { checkSameSet, numbered, Workload } from "./workload.ts";
 
@@ -18,60 +11,33 @@ interface Cast {
   readonly logger: Version;
 }
 
-const old = "released-0.2";
-
 /** The first two are those for CI. */
-function castsOf(release: Version): readonly Cast[] {
-  return [
-    { requester: release, responders: ["ours"], logger: "ours" },
-    { requester: "ours", responders: [release], logger: release },
-    { requester: "ours", responders: ["ours"], logger: release },
-    { requester: release, responders: [release], logger: "ours" },
-    { requester: release, responders: [release, "ours"], logger: release },
-    { requester: "ours", responders: [release, "ours"], logger: "ours" },
-  ];
-}
+const casts: readonly Cast[] = [
+  { requester: "previous", responders: ["ours"], logger: "ours" },
+  { requester: "ours", responders: ["previous"], logger: "previous" },
+  { requester: "ours", responders: ["ours"], logger: "previous" },
+  { requester: "previous", responders: ["previous"], logger: "ours" },
+  { requester: "previous", responders: ["previous", "ours"], logger: "previous" },
+  { requester: "ours", responders: ["previous", "ours"], logger: "ours" },
+];
 
 export function requestCasesOf(servers: Servers, isQuick: boolean): readonly Playable[] {
-  const cases = (release: Version, what: string, play: (testbed: Testbed) => Promise<void>) =>
-    onEachTransport(servers, release, (transport) => `requests; ${transport}; ${what}`, play);
-  const casts = (release: Version) =>
-    castsOf(release)
-      .slice(0, isQuick ? 2 : undefined)
-      .flatMap((cast) =>
-        cases(
-          release,
-          `${cast.requester} asks ${cast.responders.join(" and ")}, ${cast.logger} logs`,
-          (testbed) => playCast(testbed, cast),
-        ),
-      );
-  const bridges = (release: Version) => [
-    ...cases(release, `ours asks ours through a bridge of ${release}`, (bed) =>
-      playBridge(bed, "ours", release),
-    ),
-    ...cases(release, `${release} asks ${release} through a bridge of ours`, (bed) =>
-      playBridge(bed, release, "ours"),
-    ),
-  ];
+  const cases = (what: string, play: (testbed: Testbed) => Promise<void>) =>
+    onEachTransport(servers, (transport) => `requests; ${transport}; ${what}`, play);
+  const castCases = (cast: Cast) =>
+    cases(
+      `${cast.requester} asks ${cast.responders.join(" and ")}, ${cast.logger} logs`,
+      (testbed) => playCast(testbed, cast),
+    );
+  const bridgeCases = (ends: Version, middle: Version) =>
+    cases(`${ends} asks ${ends} through a bridge of ${middle}`, (testbed) =>
+      playBridge(testbed, ends, middle),
+    );
   return [
-    ...casts(old),
-    ...bridges(old),
-    ...cases(old, `ours closes while ${old} asks`, playClose),
-    ...cases(old, "ours asks ours, and the first release reports no incidents", playFirstRelease),
-    ...casts("released-0.3"),
-    ...(isQuick ? [] : bridges("released-0.3")),
-    ...casts("released-0.4"),
-    ...(isQuick ? [] : bridges("released-0.4")),
-    ...casts("released-0.5"),
-    ...(isQuick ? [] : bridges("released-0.5")),
-    ...casts("released-0.6"),
-    ...(isQuick ? [] : bridges("released-0.6")),
-    ...casts("released-0.7"),
-    ...(isQuick ? [] : bridges("released-0.7")),
-    ...casts("released-0.8"),
-    ...(isQuick ? [] : bridges("released-0.8")),
-    ...casts("released-0.9"),
-    ...(isQuick ? [] : bridges("released-0.9")),
+    ...casts.slice(0, isQuick ? 2 : undefined).flatMap(castCases),
+    ...bridgeCases("ours", "previous"),
+    ...bridgeCases("previous", "ours"),
+    ...cases("ours closes while previous asks", playClose),
   ];
 }
 
@@ -84,7 +50,6 @@ async function playCast(testbed: Testbed, cast: Cast): Promise<void> {
   ]);
   await subscribed(testbed, requester, "foo", responders.length + 1);
   for (const each of responders) await subscribed(testbed, each, "bar", 1);
-  if (cast.requester === old) await requester.run({ discover: responders.length });
 
   await runLogged(new Workload(requester, responders), logger);
   checkNoIncidents(requester, logger);
@@ -103,7 +68,6 @@ async function playBridge(testbed: Testbed, ends: Version, middle: Version): Pro
   await subscribed(testbed, requester, "foo", 1);
   await subscribed(testbed, responder, "bar", 1);
   await subscribed(testbed, bridge, "foo", 2);
-  if (ends === old) await requester.run({ discover: 1 });
   await runLogged(new Workload(requester, [responder]), logger);
   checkNoIncidents(requester, bridge, responder, logger);
 }
@@ -111,10 +75,9 @@ async function playBridge(testbed: Testbed, ends: Version, middle: Version): Pro
 /** The closing responder finishes the requests that it can, and its successor repeats none of them. */
 async function playClose(testbed: Testbed): Promise<void> {
   const [hub, closingUrls, successorUrls] = await testbed.network(3);
-  const requester = testbed.own(new RequestProgram("requester", old, hub));
+  const requester = testbed.own(new RequestProgram("requester", "previous", hub));
   const closing = await start(testbed, "responder", "ours", closingUrls);
   await subscribed(testbed, requester, "foo", 1);
-  await requester.run({ discover: 1 });
   const ask = (requests: readonly string[]) =>
     Promise.all(requests.map((request) => requester.run({ ask: request })));
   const repliesOf = ({ name }: RequestProgram, requests: readonly string[]) =>
@@ -129,28 +92,12 @@ async function playClose(testbed: Testbed): Promise<void> {
 
   // A pair has queued the earlier requests for the successor.
   const successor = await start(testbed, "responder", "ours", successorUrls);
-  await requester.run({ discover: 1 });
+  await subscribed(testbed, requester, "foo", 1);
   const later = numbered("later", 5);
   checkSame("replies of the successor", await ask(later), repliesOf(successor, later));
   await successor.reported("executed", ...later);
   checkSameSet("executions of the successor", successor.reports.executed, later);
   checkPoolIncidents(testbed, [closing, successor]);
-}
-
-async function playFirstRelease(testbed: Testbed): Promise<void> {
-  const [hub, firstUrls, responderUrls] = await testbed.network(3);
-  const requester = testbed.own(new RequestProgram("requester", "ours", hub));
-  const command = commandOf("released", "kept", "plain", firstUrls);
-  const first = testbed.own(new KeptProgram("the first release", command));
-  const responder = await start(testbed, "responder", "ours", responderUrls);
-  await first.listening();
-  await subscribed(testbed, requester, "foo", 2);
-
-  const workload = new Workload(requester, [responder]);
-  await workload.run();
-  for (const request of workload.requests) await first.arrived(request);
-  checkSameSet("requests at the first release", first.values, workload.requests);
-  checkNoIncidents(first, requester, responder);
 }
 
 async function runLogged(workload: Workload, logger: RequestProgram): Promise<void> {
@@ -179,7 +126,7 @@ async function subscribed(
   if (!hasBroker) await sender.run({ ready: type, receivers });
 }
 
-function checkNoIncidents(...programs: readonly (RequestProgram | KeptProgram)[]): void {
+function checkNoIncidents(...programs: readonly RequestProgram[]): void {
   checkSame(
     "incidents",
     programs.flatMap(({ incidents }) => incidents),

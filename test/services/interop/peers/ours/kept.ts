@@ -1,6 +1,6 @@
 /**
  * A plexus whose Foos are kept or not: `kept.js kept|plain NETWORK...`, with networks as for `plexus.js`. The
- * first word of a Foo is its key. The first release takes `kept` for `plain`.
+ * first word of a Foo is its key.
  */
 import { Neuron, openGanglion, Plexus, type State } from "plexo";
 import { commandsOf, say, sayIncidents } from "./exchange.ts";

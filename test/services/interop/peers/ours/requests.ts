@@ -13,8 +13,6 @@ export type RequestCommand =
   | { readonly become: "responder" | "logger" | "bridge" }
   /** Wait until a type has so many subscribers. */
   | { readonly ready: "foo" | "bar"; readonly receivers: number }
-  /** Wait until so many responders have replied. Nobody reports these requests or their replies. */
-  | { readonly discover: number }
   | { readonly ask: string }
   | { readonly askAll: string }
   /** Abort the request with this text. */
@@ -39,7 +37,6 @@ async function run(command: RequestCommand): Promise<unknown> {
   if ("become" in command) return await become(command.become);
   if ("ready" in command)
     return await plexus.ready(form[command.ready], { receivers: command.receivers });
-  if ("discover" in command) return await discover(command.discover);
   if ("cancel" in command) return aborters.get(command.cancel)?.abort("cancelled");
   if ("askAll" in command) return await askAll(command.askAll).catch((error) => [textOf(error)]);
   const aborter = new AbortController();
@@ -57,20 +54,7 @@ async function become(role: "responder" | "logger" | "bridge"): Promise<void> {
 }
 
 function log(text: string): void {
-  if (!text.endsWith("probe")) say("logged", { text });
-}
-
-/**
- * Release 0.2 fails with `nobody` if the offer of a responder has not arrived yet. Over NATS it waits only
- * 250 ms for offers, which a busy machine may exceed.
- */
-async function discover(responders: number): Promise<void> {
-  const replies = new Set<string>();
-  while (replies.size < responders) {
-    const reply = await plexus.ask(question, "probe", { timeoutMs }).catch(textOf);
-    if (reply === "no reply: nobody" || replies.has(reply)) await passed(20);
-    else replies.add(reply);
-  }
+  say("logged", { text });
 }
 
 async function askAll(request: string): Promise<readonly string[]> {
@@ -87,7 +71,7 @@ function textOf(error: unknown): string {
 }
 
 function handle(text: string, { signal }: { readonly signal: AbortSignal }) {
-  if (text !== "probe") say("executed", { text });
+  say("executed", { text });
   const reply = `${name}: ${text}`;
   const [kind, number] = text.split(" ");
   switch (kind) {
