@@ -2,8 +2,6 @@
 import process from "node:process";
 import { describe, test, vi } from "vitest";
 import { Random } from "../../../src/testing/random.ts";
-import { deferToEnd } from "../../services/ways/defer-to-end.ts";
-import { current, unpack } from "../../services/ways/settings/versions.ts";
 import { setUpNatsServer } from "../../support/set-up/nats-server.ts";
 import { setUpPythonClient } from "../../support/set-up/python-client.ts";
 import { Checker } from "./rounds/checker.ts";
@@ -13,7 +11,6 @@ import { type Plan, Site } from "./rounds/site.ts";
 
 const firstSeed = Number(process.env["TEST_SEED"] ?? 1);
 const roundCount = Number(process.env["TEST_ROUNDS"] ?? 12);
-const release = process.env["TEST_RELEASE"] as "0.8" | undefined;
 
 /** Each site starts empty and has its own seed, so that a failure is quickly repeated. */
 const roundsPerSite = 6;
@@ -21,7 +18,6 @@ const shownActionsMax = 40;
 // A site waits most of the time.
 vi.setConfig({ maxConcurrency: 4, testTimeout: roundsPerSite * 120_000 });
 
-const version = release === undefined ? current : await unpack(release, deferToEnd());
 const { file: natsServer } = await setUpNatsServer();
 const { python } = await setUpPythonClient();
 
@@ -36,7 +32,7 @@ const sites = Array.from({ length: Math.ceil(roundCount / roundsPerSite) }, (_, 
 describe.concurrent("every reader has the last confirmed write", () => {
   for (const { seed, count, files } of sites) {
     test(`seed ${seed}, ${files}`, async ({ expect }) => {
-      const plan = { version, natsServer, python, hasFiles: files === "with files" };
+      const plan = { natsServer, python, hasFiles: files === "with files" };
       const { judgedCount, excusedCount } = await playRounds(plan, seed, count);
       process.stdout.write(
         `seed ${seed}, ${files}: ${judgedCount} judged, ${excusedCount} excused\n`,

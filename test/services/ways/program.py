@@ -87,12 +87,9 @@ def show(entry):
 
 class Program:
     def connect(self, url, token, sleeps):
-        # Release 0.6 has no `sleeps`, and connects only as a context manager.
-        options = {"sleeps": True} if sleeps else {}
-        self.context = connect_blocking(
-            url, name="device", token=token, close_timeout_ms=60_000, **options
+        self.client = connect_blocking(
+            url, name="device", token=token, sleeps=sleeps, close_timeout_ms=60_000
         )
-        self.client = self.context.__enter__()
         self.heat = None
 
     def transmit(self, topic, readings):

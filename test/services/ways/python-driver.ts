@@ -31,15 +31,16 @@ export async function setUpPython(): Promise<() => void> {
   return () => built.remove();
 }
 
-/** @param clientEnv Selects the sources of the client. */
-export async function startPython(
-  { url, token, sleeps, defer }: Omit<DriverOptions, "newStore">,
-  clientEnv: typeof pythonClientEnv = pythonClientEnv,
-): Promise<Driver> {
+export async function startPython({
+  url,
+  token,
+  sleeps,
+  defer,
+}: Omit<DriverOptions, "newStore">): Promise<Driver> {
   const child = spawn(python, ["test/services/ways/program.py"], {
     env: {
       ...process.env,
-      ...clientEnv,
+      ...pythonClientEnv,
       PATH: `${commandFolder}${delimiter}${process.env["PATH"]}`,
     },
   });

@@ -2,7 +2,8 @@
 import { join } from "node:path";
 import process from "node:process";
 import { Program } from "../../../services/ways/settings/program.ts";
-import type { Version } from "../../../services/ways/settings/versions.ts";
+import { programs } from "../../../services/ways/settings/replica.ts";
+import { pythonClientEnv } from "../../../support/set-up/python-client.ts";
 import type { Shown } from "./expectation.ts";
 
 /** What one reader shows. */
@@ -22,9 +23,9 @@ export class Readers {
   readonly #node: Program;
   readonly #python: Program;
 
-  constructor({ programs, pythonEnv }: Version, python: string) {
+  constructor(python: string) {
     this.#node = new Program(process.execPath, [join(programs, "readers.js")]);
-    this.#python = new Program(python, [join(programs, "readers.py")], pythonEnv);
+    this.#python = new Program(python, [join(programs, "readers.py")], pythonClientEnv);
   }
 
   get log(): string {

@@ -1,19 +1,17 @@
 /** The processes and links of one site: NATS, two replicas, a scheduler, a page and the readers. */
 import { join } from "node:path";
 import process from "node:process";
-import type { Client } from "plexo/client";
+import { type Client, connect } from "plexo/client";
 import { Disk } from "../../../services/ways/disk.ts";
 import { Program, type StopSignal } from "../../../services/ways/settings/program.ts";
-import { Replica } from "../../../services/ways/settings/replica.ts";
-import type { Version } from "../../../services/ways/settings/versions.ts";
+import { Setting } from "../../../services/ways/settings/programs/types.js";
+import { programs, Replica } from "../../../services/ways/settings/replica.ts";
 import { freePort } from "../../../support/free-port.ts";
 import { NatsServer } from "../../../support/nats-server.ts";
 import { Link } from "./link.ts";
 import { Readers, type View } from "./readers.ts";
 
 export interface Plan {
-  /** That of all programs. */
-  readonly version: Version;
   /** Whether the replicas have file stores. The scheduler always has one. */
   readonly hasFiles: boolean;
   readonly natsServer: string;
@@ -62,7 +60,7 @@ export class Site implements AsyncDisposable {
   }
 
   async startScheduler(): Promise<void> {
-    const file = join(this.plan.version.programs, "scheduler.js");
+    const file = join(programs, "scheduler.js");
     const args = [file, streamUrlOf(this.schedulerLink), this.#schedulerFolder];
     this.scheduler = new Program(process.execPath, args);
     await this.scheduler.call("ready");
@@ -75,12 +73,12 @@ export class Site implements AsyncDisposable {
   }
 
   async startReplica(index: number): Promise<void> {
-    await this.replicas[index].start(this.plan.version);
+    await this.replicas[index].start();
   }
 
   /** Starts further readers, which the caller stops. Their connections have no faults. */
   async withNewReaders(isShared: boolean, use: (readers: Readers) => Promise<void>): Promise<void> {
-    const readers = new Readers(this.plan.version, this.plan.python);
+    const readers = new Readers(this.plan.python);
     try {
       const replicas = this.replicas.map(({ socketUrl }) => socketUrl);
       await readers.follow("new", { nats: streamUrlOf(this.nats), replicas }, isShared);
@@ -125,12 +123,11 @@ export class Site implements AsyncDisposable {
     this.#defer(() => replica.stop("SIGKILL"));
     this.replicas.push(replica);
     this.replicaLinks.push(link);
-    await replica.start(this.plan.version);
+    await replica.start();
   }
 
   async #openPage(): Promise<void> {
     this.pageLink = await this.#link("the page to its replica", portOf(this.replicas[0]));
-    const { connect } = this.plan.version.library;
     this.page = connect(`ws://${this.pageLink.address}`, { retryMinMs: 50, retryMaxMs: 500 });
     this.#defer(() => this.page.close({ lingerMs: 0 }));
   }
@@ -143,15 +140,14 @@ export class Site implements AsyncDisposable {
       ),
     );
     this.readerLinks.push(toNats, ...toReplicas);
-    this.readers = new Readers(this.plan.version, this.plan.python);
+    this.readers = new Readers(this.plan.python);
     this.#defer(() => this.readers.stop());
     const replicas = toReplicas.map(({ address }) => `ws://${address}`);
     await this.readers.follow("running", { nats: streamUrlOf(toNats), replicas }, isShared);
   }
 
   async #readHttp(index: number): Promise<View> {
-    const { name } = this.plan.version.library.types.Setting;
-    const text = await this.replicas[index].request("GET", `/state/${name}`);
+    const text = await this.replicas[index].request("GET", `/state/${Setting.name}`);
     const { entries } = JSON.parse(text) as { entries: HttpEntry[] };
     const shown = entries.map(({ key, value: { value }, isStale, stale }) => [
       key,

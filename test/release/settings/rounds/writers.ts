@@ -1,5 +1,6 @@
 /** The page and the scheduler. Each repeats a write until it is confirmed, as a user would. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { Setting } from "../../../services/ways/settings/programs/types.js";
 import type { History, WriteKind } from "./history.ts";
 import type { Site } from "./site.ts";
 
@@ -44,8 +45,7 @@ export class Writers {
   }
 
   async #attempt(kind: WriteKind, key: string, value: number | undefined): Promise<void> {
-    const { page, scheduler, plan } = this.#site;
-    const { Setting } = plan.version.library.types;
+    const { page, scheduler } = this.#site;
     if (kind === "save") await page.transmit(Setting, { tank: key, value });
     else if (kind === "delete") await this.#delete(key);
     else await scheduler.call(kind, key, value);
@@ -53,8 +53,7 @@ export class Writers {
 
   /** A client's `withdraw` has no result. Its changes are confirmed in order, and a failed one causes an incident. */
   async #delete(key: string): Promise<void> {
-    const { page, plan } = this.#site;
-    const { Setting } = plan.version.library.types;
+    const { page } = this.#site;
     const problemCount = this.#problemCount;
     page.withdraw(Setting, key);
     await page.transmit(Setting, { tank: "flush", value: 0 });

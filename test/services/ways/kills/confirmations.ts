@@ -7,7 +7,6 @@ import { pythonClientEnv, setUpPythonClient } from "../../../support/set-up/pyth
 import type { Driver } from "../driver.ts";
 import { startPython } from "../python-driver.ts";
 import { type Replica, token } from "../settings/replica.ts";
-import { current } from "../settings/versions.ts";
 import { a, b, Heat, type Reading, Sample, Setting, type Type } from "../types.ts";
 import type { Network, Site } from "./site.ts";
 
@@ -267,7 +266,7 @@ function storing(name: string, change: Change, expected: readonly Reading[]): Co
       confirm: async () => void (await apply()),
       async checkStore() {
         site.restore();
-        await server.start(current);
+        await server.start();
         await site.expect.poll(() => freshSettingsOf(server)).toEqual(expected);
       },
     };

@@ -12,7 +12,6 @@ import { Disk } from "../disk.ts";
 import type { DriverOptions } from "../driver.ts";
 import { Program } from "../settings/program.ts";
 import { type Configuration, Replica } from "../settings/replica.ts";
-import { current } from "../settings/versions.ts";
 import { collect } from "../site.ts";
 import { Heat, type Reading, Sample } from "../types.ts";
 
@@ -76,7 +75,7 @@ export class Site {
     const server = new Replica(configuration, this.url, await freePort(), disk.newFolder());
     this.#server = server;
     this.onKill(() => server.stop("SIGKILL"));
-    await server.start(current);
+    await server.start();
     return server;
   }
 

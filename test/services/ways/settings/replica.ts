@@ -1,16 +1,18 @@
 /** One server process, which keeps its port and its folder through restarts. */
 import { writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { vi } from "vitest";
 import { RunningCommand } from "../../../support/cli/command.ts";
 import { endWithUs } from "../../../support/end-with-us.ts";
-import type { Version } from "./versions.ts";
 
 export interface Configuration {
   readonly server: "plexo serve" | "own server";
   readonly storage: "file" | "bucket" | "file and bucket";
   readonly hasTypes: boolean;
 }
+
+export const programs = resolve("test/services/ways/settings/programs");
+const command = resolve("dist/cli/main.js");
 
 export const token = "0123456789abcdef0123456789abcdef";
 
@@ -36,7 +38,7 @@ export class Replica {
     return String(this.#command?.stderr);
   }
 
-  async start({ command, programs }: Version): Promise<void> {
+  async start(): Promise<void> {
     const { server, hasTypes } = this.#configuration;
     const program = server === "plexo serve" ? [command, "serve"] : [join(programs, "server.js")];
     const types = hasTypes ? ["--types", join(programs, "types.js")] : [];

@@ -1,8 +1,9 @@
 /** The promises about settings. They run one after the other on each site, with new keys. */
 import type { ExpectStatic } from "vitest";
 import type { Cast, Keys } from "./keys.ts";
-import type { Plan, Site, Writer } from "./site.ts";
-import { current } from "./versions.ts";
+import { Limit, Setting } from "./programs/types.js";
+import type { Configuration } from "./replica.ts";
+import type { Site, Writer } from "./site.ts";
 
 interface Stage {
   readonly site: Site;
@@ -14,19 +15,14 @@ interface Stage {
 interface Scene {
   /** Its heading in docs/guarantees.md. */
   readonly promise: string;
-  /** Default: for every plan. */
-  readonly holds?: (plan: Plan) => boolean;
+  /** Default: for every configuration. */
+  readonly holds?: (configuration: Configuration) => boolean;
   readonly run: (stage: Stage) => Promise<void>;
 }
 
 /** The writers whose values belong to the site. */
 function siteWritersOf({ writers }: Site): Writer[] {
   return writers.filter(({ name }) => name !== "plexus");
-}
-
-/** A server of 0.6 publishes only the values of its file again. */
-function restoresValues({ servers, storage }: Plan): boolean {
-  return servers.name !== "0.6" || storage !== "bucket";
 }
 
 export const scenes: readonly Scene[] = [
@@ -41,8 +37,6 @@ export const scenes: readonly Scene[] = [
       await keys.delete();
       await keys.set(20);
       await keys.expect("handled", [...values, 20]);
-      // The released libraries run such a handler again for a replica's copy.
-      if (site.nats !== undefined && site.plan.clients.name !== "current") return;
       // A snapshot can overtake a stream's messages, which the handler then skips.
       if (site.nats !== undefined) await keys.expectKeptToRiseTo(20, plexus);
       else await keys.expect("handledKept", [...values, 20], [plexus]);
@@ -63,20 +57,12 @@ export const scenes: readonly Scene[] = [
   },
   {
     promise: "A setting returns when its override ends",
-    // A server of 0.7 deletes the setting together with the override's value in the bucket.
-    holds: ({ servers, storage }) => servers.name !== "0.7" || storage === "file",
     async run({ site, newKeys }) {
-      // In 0.6, the setting stays stale if the bucket delivers an override before its sender is known.
-      if (site.plan.servers.name === "0.6") await newKeys({ writers: [site.scheduler] }).set(0);
       const keys = newKeys();
       await keys.set(20);
       await keys.set(4, site.scheduler);
       await keys.delete(20, site.scheduler);
-      const [plexus, ...clients] = site.devices;
-      // Such a handler stays at the override in a plexus up to 0.7, and in a client of a server up to 0.8.
-      if (site.plan.clients === current) await keys.expectKeptToEndAt(20, plexus);
-      if (site.plan.servers === current)
-        for (const client of clients) await keys.expectKeptToEndAt(20, client);
+      for (const device of site.devices) await keys.expectKeptToEndAt(20, device);
       await keys.set(21);
       await keys.delete();
       await keys.expect("handled", [20, 4, 21]);
@@ -84,13 +70,9 @@ export const scenes: readonly Scene[] = [
   },
   {
     promise: "A setting needs no publisher",
-    // The console of 0.6 does not find the key of a first value.
-    holds: ({ servers, clients, hasTypes }) =>
-      hasTypes ? servers.name !== "0.6" : servers === current && clients === current,
     async run({ site, newKeys }) {
-      const type = site.types.Limit;
       const writers = siteWritersOf(site);
-      const keys = newKeys({ type, writers, devices: await site.follow(type) });
+      const keys = newKeys({ type: Limit, writers, devices: await site.follow(Limit) });
       // HTTP comes first, and again after the clients have published the type.
       const turns = [...writers, ...writers];
       for (const [value, writer] of turns.entries()) await keys.set(value, writer);
@@ -100,7 +82,6 @@ export const scenes: readonly Scene[] = [
   },
   {
     promise: "A setting survives a crash of its servers",
-    holds: restoresValues,
     async run({ site, newKeys }) {
       const [kept, deleted] = [newKeys(), newKeys()];
       await deleted.set(20);
@@ -108,9 +89,9 @@ export const scenes: readonly Scene[] = [
       await kept.set(20);
       await site.crash();
       // Running devices may not have noticed the crash yet.
-      const devices = [...(await site.follow(site.types.Setting)), ...site.devices];
+      const devices = [...(await site.follow(Setting)), ...site.devices];
       await kept.expect("shown", 20, devices);
-      await site.learned(site.types.Setting);
+      await site.learned(Setting);
       await Promise.all(site.devices.map((device) => device.resubscribed()));
       await kept.set(21);
       await kept.expect("handled", [20, 21]);
@@ -120,13 +101,10 @@ export const scenes: readonly Scene[] = [
   },
   {
     promise: "A save without NATS is stored or changes nothing",
-    holds: ({ servers, storage }) =>
-      storage === "file and bucket"
-        ? servers.name !== "0.6"
-        : storage === "bucket" && servers === current,
+    holds: ({ storage }) => storage !== "file",
     async run({ site, expect, newKeys }) {
       const keys = newKeys({ writers: siteWritersOf(site) });
-      const hasFile = site.plan.storage !== "bucket";
+      const hasFile = site.configuration.storage !== "bucket";
       const [, neighbour] = site.devices;
       const untouched = newKeys();
       await untouched.set(20);
@@ -151,9 +129,7 @@ export const scenes: readonly Scene[] = [
     },
   },
   {
-    // It comes last, because it upgrades the servers of a release.
     promise: "A deploy changes no setting",
-    holds: restoresValues,
     async run({ site, newKeys }) {
       const [kept, deleted] = [newKeys(), newKeys()];
       const [plexus] = site.devices;
@@ -163,15 +139,13 @@ export const scenes: readonly Scene[] = [
       await deleted.set(20);
       await deleted.delete();
       // The promise excepts a value that the other replica has yet to read from the bucket.
-      if (site.replicas.length > 1 && site.plan.servers === current)
-        await kept.expectOnServers(site.replicas.length, plexus);
+      if (site.replicas.length > 1) await kept.expectOnServers(site.replicas.length, plexus);
       for (const replica of site.replicas) {
         await replica.stop("SIGTERM");
-        await replica.start(current);
+        await replica.start();
         await kept.expect("shown", 20);
-        await site.learned(site.types.Setting);
+        await site.learned(Setting);
         await Promise.all(site.devices.map((device) => device.resubscribed()));
-        // In an upgrade, the replicas now have different versions.
         const meanwhile = newKeys();
         await meanwhile.set(4);
         await meanwhile.delete();

@@ -1,6 +1,7 @@
 /** The servers, devices and writers of one configuration. With a bucket, there are two replicas. */
-import type { Plexus } from "plexo";
-import type { Client } from "plexo/client";
+import { openGanglion, Plexus } from "plexo";
+import { type Client, connect } from "plexo/client";
+import { fileStore } from "plexo/store";
 import { vi } from "vitest";
 import { freePort } from "../../../support/free-port.ts";
 import { ownMesh } from "../../../support/mesh-world.ts";
@@ -11,14 +12,8 @@ import type { DriverOptions } from "../driver.ts";
 import { startPython } from "../python-driver.ts";
 import type { Reading, Type } from "../types.ts";
 import { Device } from "./device.ts";
+import { Setting } from "./programs/types.js";
 import { type Configuration, Replica, token } from "./replica.ts";
-import type { Version } from "./versions.ts";
-
-export interface Plan extends Configuration {
-  readonly servers: Version;
-  /** That of all devices and writers outside the servers. */
-  readonly clients: Version;
-}
 
 /** Each call resolves when the writer would report the change as saved. */
 export interface Writer {
@@ -28,7 +23,7 @@ export interface Writer {
 }
 
 export class Site {
-  readonly plan: Plan;
+  readonly configuration: Configuration;
   readonly replicas: Replica[] = [];
   /** A plexus, and then a client of each replica. */
   readonly devices: Device[] = [];
@@ -41,28 +36,27 @@ export class Site {
   readonly #disk = new Disk();
   #url: string;
 
-  constructor(plan: Plan, defer: DriverOptions["defer"]) {
-    this.plan = plan;
+  constructor(configuration: Configuration, defer: DriverOptions["defer"]) {
+    this.configuration = configuration;
     this.#defer = defer;
     defer(() => this.#disk.remove());
   }
 
-  get types(): Version["library"]["types"] {
-    return this.plan.clients.library.types;
-  }
-
   async open(): Promise<void> {
-    const { Setting } = this.types;
     const device = new Device("plexus", await this.#openNetwork(), Setting);
     await device.ready;
-    // Servers of 0.6 share no values.
-    const count = this.nats && this.plan.servers.name !== "0.6" ? 2 : 1;
+    const count = this.nats ? 2 : 1;
     while (this.replicas.length < count) {
-      const replica = new Replica(this.plan, this.#url, await freePort(), this.#disk.newFolder());
+      const replica = new Replica(
+        this.configuration,
+        this.#url,
+        await freePort(),
+        this.#disk.newFolder(),
+      );
       this.#defer(() => replica.stop("SIGKILL"));
       this.replicas.push(replica);
     }
-    await Promise.all(this.replicas.map((replica) => replica.start(this.plan.servers)));
+    await Promise.all(this.replicas.map((replica) => replica.start()));
     const [clients, scheduler] = await Promise.all([
       this.follow(Setting),
       this.#plexusWriter(),
@@ -90,12 +84,12 @@ export class Site {
   /** Kills all replicas, as a power cut does, and starts them again. */
   async crash(): Promise<void> {
     await Promise.all(this.replicas.map((replica) => replica.stop("SIGKILL")));
-    await Promise.all(this.replicas.map((replica) => replica.start(this.plan.servers)));
+    await Promise.all(this.replicas.map((replica) => replica.start()));
   }
 
   /** @returns Its first member. */
   async #openNetwork(): Promise<Plexus> {
-    if (this.plan.storage === "file") {
+    if (this.configuration.storage === "file") {
       const mesh = `mesh://${ownMesh().name}?interface=127.0.0.1&discovery=off`;
       const port = await freePort();
       this.#url = `${mesh}&port=0&peers=127.0.0.1:${port}`;
@@ -109,10 +103,9 @@ export class Site {
   }
 
   async #openPlexus(url: string): Promise<Plexus> {
-    const { library } = this.plan.clients;
-    const plexus = new library.Plexus({
-      ganglia: [await library.openGanglion(url)],
-      store: library.fileStore(this.#disk.newFolder()),
+    const plexus = new Plexus({
+      ganglia: [await openGanglion(url)],
+      store: fileStore(this.#disk.newFolder()),
     });
     plexus.on("incident", () => {});
     this.#defer(() => plexus.close({ lingerMs: 0 }));
@@ -120,7 +113,7 @@ export class Site {
   }
 
   #connect({ socketUrl }: Replica): Client {
-    const client = this.plan.clients.library.connect(socketUrl, {
+    const client = connect(socketUrl, {
       token,
       retryMinMs: 50,
       retryMaxMs: 200,
@@ -131,21 +124,17 @@ export class Site {
   }
 
   async #addWriters(): Promise<void> {
-    const { server, servers } = this.plan;
     const [replica] = this.replicas;
-    // In 0.6, only `plexo serve` deletes a setting by HTTP.
-    if (server === "plexo serve" || servers.name !== "0.6")
-      this.writers.push(httpWriter("HTTP", replica, "topics", "state"));
-    if (server === "plexo serve") this.writers.push(consoleWriter(replica, servers.name === "0.6"));
-    else if (servers.name === "current")
-      this.writers.push(httpWriter("code", replica, "code", "code"));
+    this.writers.push(httpWriter("HTTP", replica, "topics", "state"));
+    if (this.configuration.server === "plexo serve") this.writers.push(consoleWriter(replica));
+    else this.writers.push(httpWriter("code", replica, "code", "code"));
     const programs = await Promise.all([this.#pythonWriter(replica), this.#plexusWriter()]);
     this.writers.push(pageWriter(this.#connect(replica)), ...programs);
   }
 
   async #pythonWriter({ socketUrl: url }: Replica): Promise<Writer> {
     const options = { url, token, sleeps: false, defer: this.#defer };
-    const driver = await startPython(options, this.plan.clients.pythonEnv);
+    const driver = await startPython(options);
     return {
       name: "Python",
       set: (type, reading) => driver.transmit(type, reading),
@@ -156,7 +145,7 @@ export class Site {
   async #plexusWriter(): Promise<Writer> {
     const plexus = await this.#openPlexus(this.#url);
     // As the manual advises for a type with several publishers.
-    await plexus.state(this.types.Setting).ready;
+    await plexus.state(Setting).ready;
     return {
       name: "plexus",
       set: (type, reading) => plexus.transmit(type, reading),
@@ -193,8 +182,7 @@ function httpWriter(
   };
 }
 
-/** @param namesKey After a restart, the console of 0.6 asks for the key until a program has described the type. */
-function consoleWriter(replica: Replica, namesKey: boolean): Writer {
+function consoleWriter(replica: Replica): Writer {
   async function call(name: string, input: object): Promise<void> {
     const text = await replica.request("POST", "/api", [{ name, input }]);
     const [{ error }] = JSON.parse(text) as [{ error?: string }];
@@ -202,12 +190,7 @@ function consoleWriter(replica: Replica, namesKey: boolean): Writer {
   }
   return {
     name: "console",
-    set: ({ name: topic }, reading) =>
-      call("send", {
-        topic,
-        json: JSON.stringify(reading),
-        ...(namesKey && { key: reading.tank }),
-      }),
+    set: ({ name: topic }, reading) => call("send", { topic, json: JSON.stringify(reading) }),
     delete: ({ name: topic }, key) => call("withdraw", { topic, key }),
   };
 }
