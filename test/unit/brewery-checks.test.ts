@@ -265,20 +265,13 @@ test.for([
   },
 );
 
-test.for([
-  ["plain", 30, 1],
-  ["released", 30, 0],
-  ["released", 1_000, 1],
-] as const)(
-  "the brewery test judges a missing schema of a %s sender that has run for %i ms",
-  ([version, lifeMs, count]) => {
-    const { history, sender, byReader } = scene();
-    Object.assign(sender, { version, upMs: 1_000, endMs: 1_000 + lifeMs });
-    byReader("undecoded", 1, { serial: "1" });
-    const check = checks["a recording has the schema of each sender"];
-    expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
-  },
-);
+test("the brewery test judges a missing schema of a sender that has run for only 30 ms", () => {
+  const { history, sender, byReader } = scene();
+  Object.assign(sender, { upMs: 1_000, endMs: 1_030 });
+  byReader("undecoded", 1, { serial: "1" });
+  const check = checks["a recording has the schema of each sender"];
+  expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(1);
+});
 
 test.for([
   ["behind a stall, with an incident", {}, 0],

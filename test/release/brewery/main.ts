@@ -29,8 +29,6 @@ const bySeed = [
 ];
 const [cellar, office] = options.transports?.split(",") ?? bySeed;
 if (!transports[cellar] || !transports[office]) throw new Error(`choose two of ${names.join()}`);
-if (cellar === "mesh" && office === "mesh")
-  throw new Error("plexo 0.3 needs a network without a mesh");
 const title = `--seed ${seed} --transports ${cellar},${office}`;
 const startMs = nowMs();
 const timed = (atMs: number, line: string) => `${((atMs - startMs) / 1_000).toFixed(2)} s ${line}`;

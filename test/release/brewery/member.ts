@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Neuron, NoAnswerError, openGanglion, Plexus } from "plexo";
-import type { Client } from "plexo/client";
-import * as mqtt from "plexo/mqtt";
+import { type Client, connect } from "plexo/client";
+import { FailSafe, Reading, SetFlag } from "plexo/mqtt";
 import { fileStore } from "plexo/store";
 import { SimNetwork } from "plexo/testing";
 import {
@@ -29,15 +29,13 @@ type Calls = Pick<
   "transmit" | "withdraw" | "react" | "state" | "ask" | "answer" | "on" | "close"
 >;
 
-// plexo 0.3 has no `FailSafe`, so a named import would fail there.
-const { FailSafe, Reading, SetFlag } = mqtt;
 const { name, place, version, url, server, clients, store, valueMax, seed } = JSON.parse(
   process.argv[2],
 ) as Launch;
 // A copy of this folder runs with the previous release, so it cannot import `Random` from src.
 const { random } = new SimNetwork({ seed, perform() {} });
 let serialCount = 0;
-const node: Calls = server === undefined ? await openPlexus() : await openClient();
+const node: Calls = server === undefined ? await openPlexus() : openClient();
 node.on("incident", ({ kind, message, topic, count = 1 }) => {
   const type = topic && typeOfTopic(topic);
   report("incident", { kind, message, type, lostCount: kind === "dropped" ? count : 0 });
@@ -67,9 +65,7 @@ async function openPlexus(): Promise<Plexus> {
   return new Plexus({ name, ganglia, store: store ? fileStore(store) : undefined });
 }
 
-async function openClient(): Promise<Client> {
-  // plexo 0.3 has no such entry point.
-  const { connect } = await import("plexo/client");
+function openClient(): Client {
   const token = readFileSync(clients.tokenFile, "utf8");
   return connect(`ws://127.0.0.1:${clients.port}`, { name, token });
 }
@@ -131,8 +127,6 @@ async function tank(key: string) {
   });
   repeat(3_000, () => send(Pressure, reading(), { unit, hasOtherMeaning: unit !== "bar" }));
   repeat(600, () => send(types.Bubble, reading()));
-  // plexo 0.3 does not call the `encode` of a zod codec.
-  if (version === "released") return terminated;
   repeat(4_000, () => send(types.Level, reading()));
   const Heat = await types.heat(version === "moved");
   const heat = () => ({ ...reading(), $typeName: "dev.brewery.Heat", target: 200 });
@@ -168,7 +162,7 @@ async function visitor() {
     watch(types.setPointUpTo(), { unit: "°C" }),
     watch(types.valveWith(["open", "closed"])),
     watch(types.pressureIn("bar"), { unit: "bar" }),
-    watch(types.gravity(), { unit: "°P" }),
+    watch(types.Gravity, { unit: "°P" }),
     watch(types.Level),
     watch(Heat),
     watch(Reading),

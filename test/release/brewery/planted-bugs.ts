@@ -55,10 +55,10 @@ export const plantedBugs: readonly PlantedBug[] = [
     broken: "&& wanted.wasDelivered",
   },
   {
-    name: "released-schema-ignored",
+    name: "changed-schema-ignored",
     check: "a recording has the schema of each sender",
     code: "? this.#schemas.share(value)",
-    broken: "&& value.id !== undefined ? this.#schemas.share(value)",
+    broken: '&& !value.text.includes("jammed") ? this.#schemas.share(value)',
   },
   {
     name: "recorder-skips-client-messages",

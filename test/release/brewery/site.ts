@@ -1,6 +1,6 @@
 /** Site: the brewery's two networks, its servers, and the programs that run now. */
 import { randomUUID } from "node:crypto";
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -8,7 +8,7 @@ import type { Random } from "plexo/testing";
 import { freePort } from "../../support/free-port.ts";
 import { Mosquitto } from "../../support/mosquitto.ts";
 import { NatsServer } from "../../support/nats-server.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
+import { installPreviousRelease } from "../../support/previous-release.ts";
 import { setUpMosquitto } from "../../support/set-up/mosquitto.ts";
 import { setUpNatsServer } from "../../support/set-up/nats-server.ts";
 import { startDevices } from "./devices.ts";
@@ -39,14 +39,15 @@ const clients = {
 };
 writeFileSync(clients.tokenFile, randomUUID(), { mode: 0o600 });
 
-// In a package of their own, the programs import the release.
+// A copy of the programs imports the previous release.
 const here = fileURLToPath(new URL(".", import.meta.url));
-const released = resolve(new ReleasedPackage("4bf95755").file("index"), "../../../..");
-cpSync(here, released, { recursive: true });
-writeFileSync(join(released, "package.json"), '{ "type": "module" }');
+mkdirSync(".cache", { recursive: true });
+const previous = mkdtempSync(resolve(".cache", "previous-"));
+installPreviousRelease(previous);
+cpSync(here, previous, { recursive: true });
 process.once("exit", () => {
   for (const { child } of programs.values()) child.kill("SIGKILL");
-  for (const path of [folder, released]) rmSync(path, { recursive: true, maxRetries: 5 });
+  for (const path of [folder, previous]) rmSync(path, { recursive: true, maxRetries: 5 });
 });
 
 // The servers and the thermometers send no heartbeats, so the stalls of this process stand for theirs.
@@ -108,10 +109,9 @@ export async function open(cellar: string, office: string, random: Random): Prom
   await Promise.all(residents.map((place) => start(place, random)));
 }
 
-/** The versions that a place can run. plexo 0.3 has no mesh. */
+/** The versions that a place can run. */
 export function versionsAt(place: string): readonly string[] {
-  const isInMesh = history.transportOf(networkOf.get(place)) === "mesh";
-  return (places[place].versions ?? [""]).filter((each) => each !== "released" || !isInMesh);
+  return places[place].versions ?? [""];
 }
 
 /** Resolves when the program is up. Without a `version`, it has that of its predecessor. */
@@ -126,13 +126,11 @@ export async function start(place: string, random: Random, version?: string, del
     devices: `${deviceBroker.url}?discover&staleAfter=${readingLimitMs}ms&waitForServer`,
   };
   version ??= programs.get(place)?.run.version ?? versions?.[0] ?? "";
-  // The URLs of plexo 0.3 have no size limit.
-  if (version === "released") urls[network] = urls[network].replace(`&${limit}`, "");
   const needs = [wirings.get(network)?.needs ?? [], server ?? []].flat();
   const run = {
     ...{ name, place, version, valueMax: valueMaxOf[version], seed: random.uint32() },
     ...{ network, needs, server, clients, urls, url: urls[network] },
-    ...{ folder: version === "released" ? released : here, path: join(folder, name) },
+    ...{ folder: version === "previous" ? previous : here, path: join(folder, name) },
     ...{ startMs: nowMs(), upMs: Infinity, endMs: Infinity },
     store: hasStore ? join(folder, place) : undefined,
   };

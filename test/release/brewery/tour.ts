@@ -8,7 +8,7 @@ import { runCheck } from "./checks/check.ts";
 import { checks } from "./checks.ts";
 import { nowMs } from "./history.ts";
 import { act } from "./operator.ts";
-import { history, inspectEnded, versionsAt } from "./site.ts";
+import { history, inspectEnded } from "./site.ts";
 import { recoveryMs, truthOf } from "./truth.ts";
 
 /** Long enough for a jammed valve and a withdrawal to be judged in every reader. */
@@ -53,8 +53,7 @@ function missingCases(): string[] {
 async function lap(random: Random, swapped: readonly string[]): Promise<void> {
   const perform = (name: string, target: string, choices = {}) =>
     act(name, target, random.uint32(), choices);
-  const tanks = random.chance(0.5) ? ["tank-a", "tank-b"] : ["tank-b", "tank-a"];
-  const [oldTank, newTank] = versionsAt(tanks[0]).includes("released") ? tanks : tanks.toReversed();
+  const [oldTank, newTank] = random.chance(0.5) ? ["tank-a", "tank-b"] : ["tank-b", "tank-a"];
 
   /** Lets all recover and work undisturbed. The guests come last, since each start takes CPU time. */
   async function calm(...guests: [place: string, version?: string][]): Promise<void> {
@@ -85,7 +84,7 @@ async function lap(random: Random, swapped: readonly string[]): Promise<void> {
 
   await Promise.all([
     perform("silence", "thermometer-a", { ms: 5_000 }),
-    perform("deploy", oldTank, { version: "released" }),
+    perform("deploy", oldTank, { version: "previous" }),
     perform("deploy", newTank, { version: "psi" }),
     perform("cut the link of", "pump", { ms: 6_000 }),
     perform("cut the link of", "sensor", { ms: outageMs })

@@ -21,8 +21,8 @@ export const pressureIn = (unit: string) => typeOf("Pressure", z.number().meta({
 
 const tenths = z.codec(z.number(), z.number(), { decode: (n) => n / 10, encode: (n) => n * 10 });
 export const Level = typeOf("Level", tenths, kept);
-/** Posted over HTTP. A function, because plexo 0.3 takes no field name for `keep`. */
-export const gravity = () => typeOf("Gravity", z.number().meta({ unit: "°P" }), { keep: "tank" });
+/** Posted over HTTP. */
+export const Gravity = typeOf("Gravity", z.number().meta({ unit: "°P" }), { keep: "tank" });
 export const Bubble = typeOf("Bubble", z.number());
 
 /** With `hasMoved`, the fields `value` and `target` have exchanged their numbers. */

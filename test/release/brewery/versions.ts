@@ -3,7 +3,7 @@ export const versions = {
   bridge: ["serve", "bridge"],
   "device-bridge": ["serve", "bridge"],
   controller: ["wide", "narrow"],
-  tank: ["plain", "jams", "psi", "moved", "released"],
+  tank: ["plain", "jams", "psi", "moved", "previous"],
   sensor: ["plain", "jams", "psi"],
   logger: ["record", "serve"],
   console: ["serve", "console"],

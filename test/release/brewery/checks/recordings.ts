@@ -15,8 +15,6 @@ import { crashCountOf } from "./messages.ts";
 const stepMs = 1_500;
 /** A logger knows the error of a sender's clock after two heartbeats, or three if they are less than a second apart. */
 const measuresMs = 3_000;
-/** plexo 0.3 announces a schema within this time, but not when it closes. */
-const releasedAnnouncesMs = 1_000;
 
 export const recordingChecks: Checks = {
   "a recording has the schema of each sender": {
@@ -29,13 +27,8 @@ export const recordingChecks: Checks = {
         // That the sender has just started or soon closes is no excuse.
         const isExcuse = ({ place, cause }: Trouble) =>
           place !== value.run.place || cause !== "down";
-        const mayBeUnannounced =
-          value.run.version === "released" &&
-          value.run.endMs < value.run.upMs + releasedAnnouncesMs;
         const isRight =
-          "value" in item ||
-          mayBeUnannounced ||
-          troublesOf(path, value.atMs, value.atMs + delayMs).some(isExcuse);
+          "value" in item || troublesOf(path, value.atMs, value.atMs + delayMs).some(isExcuse);
         expect(isRight, { ...value, run }, `cannot decode ${describe(value)}`);
       }
     },
