@@ -1,13 +1,11 @@
 /**
- * Runs one program on the last release and on this checkout, and compares the output and the exit code.
+ * Runs one program on the previous release and on this checkout, and compares the output and the exit code.
  * Exits with 0 only if the program succeeds on both with the same output.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import process from "node:process";
-
-const lastRelease = { version: "0.9.0", commit: "c535acbc" };
 
 const [program = "", ...args] = process.argv.slice(2);
 const usage = "usage: node scripts/compare-release.js PROGRAM [ARGUMENT...]";
@@ -21,38 +19,35 @@ if (!statSync(program, { throwIfNoEntry: false })?.isFile()) {
   process.exit(2);
 }
 execFileSync(process.execPath, ["scripts/build.js", "--if-stale"], { stdio: "inherit" });
+// Not a static import, because the file exists only after a build.
+/** @type {unknown} */
+const built = await import(
+  new URL("../build/test/support/previous-release.js", import.meta.url).href
+);
+const { installPreviousRelease, previousRelease } =
+  /** @type {typeof import("../test/support/previous-release.ts")} */ (built);
 
 // Within the repository, where the program finds the dependencies, and "plexo" means this checkout.
 mkdirSync(".cache", { recursive: true });
 const folder = mkdtempSync(resolve(".cache", "compare-"));
 process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
 
-installRelease(join(folder, "release"));
+installPreviousRelease(join(folder, "release"));
 const before = run("release");
 const after = run("checkout");
 if (before.result === after.result) {
   const verdict = after.ok
-    ? `The results of ${lastRelease.version} and the checkout are equal.`
-    : `The program failed on both ${lastRelease.version} and the checkout, with the same output.`;
+    ? `The results of ${previousRelease.version} and the checkout are equal.`
+    : `The program failed on both ${previousRelease.version} and the checkout, with the same output.`;
   console.log(`${after.result}\n${verdict}`);
   process.exitCode = after.ok ? 0 : 1;
 } else {
   const diff = ["--no-pager", "diff", "--no-index", "--text", "release.txt", "checkout.txt"];
   const { error } = spawnSync("git", diff, { cwd: folder, stdio: "inherit" });
   if (error !== undefined) throw error;
-  console.log(`\nThe results of ${lastRelease.version} (-) and the checkout (+) differ.`);
+  console.log(`\nThe results of ${previousRelease.version} (-) and the checkout (+) differ.`);
   if (!before.ok && !after.ok) console.log("The program failed on both.");
   process.exitCode = 1;
-}
-
-/** @param {string} project */
-function installRelease(project) {
-  const installed = join(project, "node_modules", "plexo");
-  mkdirSync(installed, { recursive: true });
-  const packed = `test/golden/plexo-${lastRelease.commit}.tgz`;
-  execFileSync("tar", ["-xzf", packed, "-C", installed, "--strip-components=1"]);
-  // Without a package of its own, the program would import the checkout.
-  writeFileSync(join(project, "package.json"), JSON.stringify({ type: "module", private: true }));
 }
 
 /**

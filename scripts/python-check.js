@@ -6,13 +6,13 @@ import { execFile } from "node:child_process";
  * @param {string} python
  * @param {string} name
  * @param {string} command A Python module and its arguments.
- * @param {{ cwd: string, env?: NodeJS.ProcessEnv }} [options]
  * @returns {Promise<import("./reports.js").Case>}
  */
-export function checkWithPython(python, name, command, options = { cwd: "clients/python" }) {
+export function checkWithPython(python, name, command) {
   const args = ["-m", ...command.split(" ")];
+  const options = { cwd: "clients/python", maxBuffer: 64 * 2 ** 20 };
   return new Promise((finish) => {
-    execFile(python, args, { ...options, maxBuffer: 64 * 2 ** 20 }, (error, stdout, stderr) => {
+    execFile(python, args, options, (error, stdout, stderr) => {
       console.log(`\n=== ${name}\n${stdout}${stderr}`.trimEnd());
       const ok = error === null;
       finish({ name, ok, detail: ok ? "" : `it ended with ${error.code ?? error.signal}` });

@@ -99,7 +99,7 @@ const ciStages = [
   [
     {
       name: "interop",
-      proves: "the releases, pyplexo, pyzmq, libzmq and Rust exchange messages with this version",
+      proves: "the previous release, pyplexo, pyzmq, libzmq and Rust work with this version",
       command: `${interop} --quick`,
       minutesMax: 20,
     },
@@ -166,12 +166,6 @@ const releaseStages = [
     minutesMax: 20,
   },
   {
-    name: "python-releases",
-    proves: "the Python clients and servers of older releases work with the current ones",
-    command: "node scripts/test-python.js --older",
-    minutesMax: 15,
-  },
-  {
     name: "runtimes",
     proves: "all transports without a broker work in Bun and Deno",
     command: "node scripts/test-runtimes.js",
@@ -231,8 +225,7 @@ const releaseStages = [
   })),
   {
     name: "settings",
-    proves:
-      "every reader has the last confirmed setting after faults, and settings work with 0.6 to 0.9",
+    proves: "every reader has the last confirmed setting after faults",
     command: `TEST_SEED=${seed} ${vitest} --project release test/release/settings/`,
     minutesMax: 30,
   },

@@ -15,7 +15,6 @@ import pytest
 
 ROOT = Path(__file__).resolve().parents[3]
 MAIN = ROOT / "dist/cli/main.js"
-IS_SERVER_0_6 = ROOT.parent.name == "plexo-6398ae39"
 TOKEN = token_hex(16)
 READ_TOKEN = token_hex(16)
 
@@ -49,12 +48,12 @@ async def until(condition):
 
 
 @contextmanager
-def serve(folder, port=0, via=None, main=MAIN):
+def serve(folder, port=0, via=None):
     for name, token in {"admin.token": TOKEN, "read.token": READ_TOKEN}.items():
         (folder / name).touch(0o600)
         (folder / name).write_text(token)
     mesh = f"mesh://test-{token_hex(4)}?interface=127.0.0.1"
-    command = ["node", main, "serve", via or mesh, f"--port={port}"]
+    command = ["node", MAIN, "serve", via or mesh, f"--port={port}"]
     command += ["--token-file=admin.token", "--read-token-file=read.token"]
     with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True) as process:
         try:

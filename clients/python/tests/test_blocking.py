@@ -9,7 +9,7 @@ from threading import Barrier, Event
 
 import pytest
 from brewery import A, B
-from support import IS_SERVER_0_6, TOKEN, needs_posix
+from support import TOKEN, needs_posix
 
 from plexo_connect import AnswerError, Neuron, NoAnswerError, TransportError, connect_blocking
 
@@ -165,7 +165,7 @@ client.transmit(Count, 2)
     assert seen.get() == 2
 
 
-def test_a_sleeper_needs_a_name_a_limit_and_a_server_that_knows_it(server, types, caplog):
+def test_a_sleeper_needs_a_name_a_server_and_a_limit(server, types):
     with pytest.raises(ValueError, match="needs a name"):
         connect_blocking(server.url, sleeps=True)
     with pytest.raises(ValueError, match="ws://"):
@@ -174,4 +174,3 @@ def test_a_sleeper_needs_a_name_a_limit_and_a_server_that_knows_it(server, types
         with pytest.raises(ValueError, match="stale_after_ms"):
             probe.transmit(types.heat, A)
         probe.transmit(Neuron("Level", types.namespace, int, keep=True, stale_after_ms=1000), 1)
-    assert ("too old" in caplog.text) == IS_SERVER_0_6

@@ -8,7 +8,6 @@ import signal
 import socket
 import subprocess
 import sys
-import tarfile
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from secrets import token_hex
@@ -19,10 +18,7 @@ from support import READ_TOKEN, ROOT, TOKEN, free_port, needs_posix, serve, unti
 
 from plexo_connect import Neuron, RefusedError, TransportError, _jobs, connect, connect_blocking
 
-pytestmark = [
-    needs_posix,
-    pytest.mark.skipif(not (ROOT / "test/golden").exists(), reason="needs the current server"),
-]
+pytestmark = needs_posix
 
 FIND_NATS = """
 const nats = await import("./build/test/support/set-up/nats-server.js");
@@ -76,16 +72,6 @@ def server(nats, tmp_path_factory):
     with serve(tmp_path_factory.mktemp("server"), via=nats.url) as running:
         with connect_blocking(running.url, token=TOKEN) as first:
             first.transmit(Brewery("test.start").count, 0, confirm=True, timeout_ms=math.inf)
-        yield running
-
-
-@pytest.fixture
-def server_0_9(nats, tmp_path):
-    with tarfile.open(ROOT / "test/golden/plexo-c535acbc.tgz") as archive:
-        archive.extraction_filter = getattr(tarfile, "data_filter", None)
-        archive.extractall(tmp_path)
-    (tmp_path / "node_modules").symlink_to(ROOT / "node_modules")
-    with serve(tmp_path, via=nats.url, main=tmp_path / "package/dist/cli/main.js") as running:
         yield running
 
 
@@ -264,21 +250,6 @@ async def test_a_token_without_the_right_ends_the_wait(server, types, token):
             await client.transmit(types.count, 1, confirm=True, timeout_ms=math.inf)
     assert refusal.value.code == "forbidden"
     assert DOUBT not in str(refusal.value)
-
-
-async def test_an_older_server_refuses_jobs(nats, server_0_9, remote, link, types):
-    link.loses_replies = True
-    job = await start_job(remote, types.count, 1)
-    await until(lambda: nats.count(types.count))
-    link.cut()
-    link.port, link.is_up = server_0_9.port, True
-    with pytest.raises(RefusedError, match=f"too old for confirm.*{DOUBT}"):
-        await job
-    with pytest.raises(RefusedError, match=r"too old for confirm$"):
-        await remote.transmit(types.count, 2, confirm=True)
-    await remote.transmit(types.note, "plain")
-    await until(lambda: nats.count(types.note))
-    assert nats.count(types.count) == 1
 
 
 @pytest.mark.usefixtures("child_pid")

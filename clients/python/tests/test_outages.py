@@ -5,7 +5,7 @@ import sys
 
 import pytest
 from brewery import A, B, Reading
-from support import IS_SERVER_0_6, TOKEN, serve, until
+from support import TOKEN, serve, until
 
 from plexo_connect import Neuron, RefusedError, TransportError, connect, connect_blocking
 from plexo_connect._lines import now_ms
@@ -63,7 +63,6 @@ async def test_a_reader_is_stale_and_then_catches_up(client, remote, link, types
     assert await until(lambda: got) == [1]
 
 
-@pytest.mark.skipif(IS_SERVER_0_6, reason="a server of 0.6 ignores the age of a withdrawal")
 async def test_a_queued_withdrawal_leaves_a_newer_setting(client, remote, link, types):
     target = Neuron("Target", types.namespace, Reading, keep="tank", durable=True)
     link.cut()
