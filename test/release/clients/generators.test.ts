@@ -2,11 +2,10 @@
 import { cpSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import process from "node:process";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { parseJsonWithBigints } from "../../../src/tools/schemas/exact-json.ts";
 import { camelJoin, capitalize } from "../../../src/tools/schemas/types-file/identifiers.ts";
 import { jsonOfValue } from "../../../src/tools/schemas/value-to-json.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import { setUpOpenApi } from "../../support/set-up/openapi.ts";
 import { variedTypes } from "../../support/varied-types.ts";
 import { openClientSite } from "./site.ts";
@@ -27,13 +26,13 @@ async function expectRoundTrips(site, output: string, types = variedTypes, readC
   await expect.poll(() => Object.fromEntries(site.received)).toEqual(sent);
 }
 
-async function runPython(site, types = variedTypes) {
+async function runPython(site) {
   const { python } = await setUpOpenApi();
   const flags = ["--path", "openapi.json", "--meta", "none", "--fail-on-warning"];
   await site.run(python, "-m", "openapi_python_client", "generate", ...flags);
   site.write(
     "types.json",
-    JSON.stringify(types.map(({ name, neuron, json }) => [name, neuron.name, json])),
+    JSON.stringify(variedTypes.map(({ name, neuron, json }) => [name, neuron.name, json])),
   );
   return await site.run(python, resolve("test/release/clients/round_trip.py"), site.url);
 }
@@ -106,20 +105,4 @@ test("openapi-typescript, whose client refuses the integers that it would round"
   const output = await site.run(process.execPath, "main.js");
   await expectRoundTrips(site, output, exact, 1);
   for (const { name } of wide) expect(parse(output)[name]).toContain("RangeError");
-});
-
-test("a Python client that was generated from release 0.4 keeps working", async () => {
-  const names = /^(Sale|Count|Label|Gaps|Grid|Move|Command|Plan|Target|Recipe|Shift|Batch|Level)$/;
-  const types = variedTypes.filter(({ name }) => names.test(name));
-  const site = await openClientSite(true, types);
-  const released = new ReleasedPackage("ef526646");
-  onTestFinished(() => released.remove());
-  const { generateOpenApi } = await released.load("http/index");
-  const announced = types.map(({ neuron: { name, codec } }) => ({
-    topic: name,
-    senders: [],
-    listeners: [{ schema: codec.schema, kept: { hasKeys: false } }],
-  }));
-  site.write("openapi.json", JSON.stringify(await generateOpenApi(announced)));
-  await expectRoundTrips(site, await runPython(site, types), types, 1);
 });

@@ -34,14 +34,13 @@ def round_trip(name, topic, text):
     entry = {"key": "", "isStale": False, "units": {}, "value": json.loads(text)}
     call("publish", body=getattr(models, f"{name}Entry").from_dict(entry).value)
     entries = call("state").entries
-    # Release 0.4 has neither typed events nor withdrawals.
-    if event := getattr(models, f"{name}EntryEvent", None):
-        with client.get_httpx_client().stream("GET", f"/events/{topic}") as stream:
-            lines = stream.iter_lines()
-            next(line for line in lines if line == "event: entry")
-            data = next(line[6:] for line in lines if line.startswith("data: "))
-        entries.append(event.from_dict({"event": "entry", "data": json.loads(data)}).data)
-        call("withdraw")
+    with client.get_httpx_client().stream("GET", f"/events/{topic}") as stream:
+        lines = stream.iter_lines()
+        next(line for line in lines if line == "event: entry")
+        data = next(line[6:] for line in lines if line.startswith("data: "))
+    event = getattr(models, f"{name}EntryEvent")
+    entries.append(event.from_dict({"event": "entry", "data": json.loads(data)}).data)
+    call("withdraw")
     return {"isTyped": is_typed(entries), "values": [each.to_dict()["value"] for each in entries]}
 
 

@@ -8,11 +8,11 @@ import { Bubble, openSite, Pour, Temperature } from "../../integration/http/site
 import { run } from "../../support/set-up/process.ts";
 import { variedTypes } from "../../support/varied-types.ts";
 
-export async function openClientSite(isDeclared: boolean, varied = variedTypes) {
-  const types = [...varied.map(({ neuron }) => neuron), Temperature, Bubble, Pour];
+export async function openClientSite(isDeclared: boolean) {
+  const types = [...variedTypes.map(({ neuron }) => neuron), Temperature, Bubble, Pour];
   const site = await openSite(isDeclared ? { types } : {});
   const received = new Map<string, unknown>();
-  for (const { name, neuron } of varied)
+  for (const { name, neuron } of variedTypes)
     site.program.react(neuron, (value) => void received.set(name, value));
   site.program.state(Temperature);
   site.program.answer(Pour, ({ litres }) => ({ left: litres }));
