@@ -50,6 +50,7 @@ async function playCast(testbed: Testbed, cast: Cast): Promise<void> {
   ]);
   await subscribed(testbed, requester, "foo", responders.length + 1);
   for (const each of responders) await subscribed(testbed, each, "bar", 1);
+  await discovered(testbed, requester, responders.length);
 
   await runLogged(new Workload(requester, responders), logger);
   checkNoIncidents(requester, logger);
@@ -68,6 +69,7 @@ async function playBridge(testbed: Testbed, ends: Version, middle: Version): Pro
   await subscribed(testbed, requester, "foo", 1);
   await subscribed(testbed, responder, "bar", 1);
   await subscribed(testbed, bridge, "foo", 2);
+  await discovered(testbed, requester, 1);
   await runLogged(new Workload(requester, [responder]), logger);
   checkNoIncidents(requester, bridge, responder, logger);
 }
@@ -78,6 +80,7 @@ async function playClose(testbed: Testbed): Promise<void> {
   const requester = testbed.own(new RequestProgram("requester", "previous", hub));
   const closing = await start(testbed, "responder", "ours", closingUrls);
   await subscribed(testbed, requester, "foo", 1);
+  await discovered(testbed, requester, 1);
   const ask = (requests: readonly string[]) =>
     Promise.all(requests.map((request) => requester.run({ ask: request })));
   const repliesOf = ({ name }: RequestProgram, requests: readonly string[]) =>
@@ -93,6 +96,7 @@ async function playClose(testbed: Testbed): Promise<void> {
   // A pair has queued the earlier requests for the successor.
   const successor = await start(testbed, "responder", "ours", successorUrls);
   await subscribed(testbed, requester, "foo", 1);
+  await discovered(testbed, requester, 1);
   const later = numbered("later", 5);
   checkSame("replies of the successor", await ask(later), repliesOf(successor, later));
   await successor.reported("executed", ...later);
@@ -124,6 +128,15 @@ async function subscribed(
   receivers: number,
 ): Promise<void> {
   if (!hasBroker) await sender.run({ ready: type, receivers });
+}
+
+/** A broker does not count subscribers, so only a reply shows that the requester knows a responder. */
+async function discovered(
+  { hasBroker }: Testbed,
+  requester: RequestProgram,
+  responders: number,
+): Promise<void> {
+  if (hasBroker) await requester.run({ discover: responders });
 }
 
 function checkNoIncidents(...programs: readonly RequestProgram[]): void {

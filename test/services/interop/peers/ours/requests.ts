@@ -13,6 +13,8 @@ export type RequestCommand =
   | { readonly become: "responder" | "logger" | "bridge" }
   /** Wait until a type has so many subscribers. */
   | { readonly ready: "foo" | "bar"; readonly receivers: number }
+  /** Wait until so many responders have replied. Nobody reports these requests or their replies. */
+  | { readonly discover: number }
   | { readonly ask: string }
   | { readonly askAll: string }
   /** Abort the request with this text. */
@@ -20,6 +22,7 @@ export type RequestCommand =
 
 /** Longer than the harness waits, so that no timeout ends a request or aborts its handler. */
 const timeoutMs = 600_000;
+const probeTimeoutMs = 5_000;
 
 const [name, ...networks] = process.argv.slice(2);
 const form = stringForm();
@@ -37,6 +40,7 @@ async function run(command: RequestCommand): Promise<unknown> {
   if ("become" in command) return await become(command.become);
   if ("ready" in command)
     return await plexus.ready(form[command.ready], { receivers: command.receivers });
+  if ("discover" in command) return await discover(command.discover);
   if ("cancel" in command) return aborters.get(command.cancel)?.abort("cancelled");
   if ("askAll" in command) return await askAll(command.askAll).catch((error) => [textOf(error)]);
   const aborter = new AbortController();
@@ -54,7 +58,20 @@ async function become(role: "responder" | "logger" | "bridge"): Promise<void> {
 }
 
 function log(text: string): void {
-  say("logged", { text });
+  if (!text.endsWith("probe")) say("logged", { text });
+}
+
+/**
+ * On a broker, `ask` waits only briefly for an offer, which a busy machine may exceed. It then sends a
+ * native request, which fails or times out.
+ */
+async function discover(responders: number): Promise<void> {
+  const replies = new Set<string>();
+  while (replies.size < responders) {
+    const reply = await plexus.ask(question, "probe", { timeoutMs: probeTimeoutMs }).catch(textOf);
+    if (reply.endsWith(": probe") && !replies.has(reply)) replies.add(reply);
+    else await passed(20);
+  }
 }
 
 async function askAll(request: string): Promise<readonly string[]> {
@@ -71,7 +88,7 @@ function textOf(error: unknown): string {
 }
 
 function handle(text: string, { signal }: { readonly signal: AbortSignal }) {
-  say("executed", { text });
+  if (text !== "probe") say("executed", { text });
   const reply = `${name}: ${text}`;
   const [kind, number] = text.split(" ");
   switch (kind) {
