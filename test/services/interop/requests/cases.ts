@@ -95,8 +95,8 @@ async function playClose(testbed: Testbed): Promise<void> {
 
   // A pair has queued the earlier requests for the successor.
   const successor = await start(testbed, "responder", "ours", successorUrls);
-  await subscribed(testbed, requester, "foo", 1);
-  await discovered(testbed, requester, 1);
+  // `ask` waits only 1.5 s for a successor, and a reconnect can take longer.
+  await requester.run({ discover: 1 });
   const later = numbered("later", 5);
   checkSame("replies of the successor", await ask(later), repliesOf(successor, later));
   await successor.reported("executed", ...later);
