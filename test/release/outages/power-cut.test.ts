@@ -1,5 +1,5 @@
 /**
- * A brewery on bad Wi-Fi. Its server is upgraded, loses power, and boots with an old clock. Tank A has a
+ * A brewery on bad Wi-Fi. Its server restarts, loses power, and boots with an old clock. Tank A has a
  * TypeScript sensor, B a Python sensor, and C one with a battery. F sends °F, and K dies. Sleeps only set
  * the length of a phase.
  */
@@ -10,7 +10,6 @@ import { connect } from "plexo/client";
 import { beforeAll, test } from "vitest";
 import { exportTopic } from "../../services/outages/exported.ts";
 import { Installation } from "../../services/outages/installation.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import { pythonClientEnv, setUpPythonClient } from "../../support/set-up/python-client.ts";
 import { Laptop } from "./laptop.ts";
 import { OpenValve, Temperature } from "./programs/types.js";
@@ -29,11 +28,8 @@ const pathOf = (file: string) => resolve("test/release/outages/programs", file);
 const rowOf = (tank: string) => `Tank ${tank} Temperature: degrees`;
 
 let python: string;
-let released: ReleasedPackage;
 beforeAll(async () => {
   ({ python } = await setUpPythonClient());
-  released = new ReleasedPackage("6398ae39");
-  return () => released.remove();
 });
 
 test.concurrent.for(variants)(
@@ -49,7 +45,7 @@ test.concurrent.for(variants)(
     const startPython = (...args: string[]) =>
       brewery.start("cellar", [python, "-Bu", pathOf("clients.py"), clientUrl, ...args], env);
 
-    let serve = await brewery.startServeOf(released.file("cli/main"), ...flushRarely);
+    let serve = await brewery.startServe(...flushRarely);
     const laptop = await Laptop.open(context, brewery);
     const meshSensor = brewery.start(
       "shed",
@@ -85,7 +81,7 @@ test.concurrent.for(variants)(
 
     await sleep(2_000);
 
-    // The upgrade. Release 0.6 has no sensors that sleep.
+    // The sensor with a battery first wakes while the server restarts.
     await serve.end("SIGTERM");
     const batterySensor = startPython("battery", "C", "14", "°C");
     serve = await brewery.startServe(...flushRarely);

@@ -7,48 +7,37 @@ import { Site } from "./site.ts";
 const letters = "dead-letter.SHOP.shop.Order.json";
 const orders = { subscriptions: ["Order"] };
 const idle = { num_pending: 0, num_ack_pending: 0 };
-const firstVersions = [
-  ["0.5", "0.5"],
-  ["0.6", "0.6"],
-  ["0.7", "0.7"],
-  ["0.8", "0.8"],
-  ["0.9", "0.9"],
-  ["this version", undefined],
-] as const;
 
-test.each(firstVersions)(
-  "a service of %s adds, widens, narrows and removes subscriptions, and runs each job once",
-  async (_, release) => {
-    const site = await Site.open();
-    let worker = await site.deploy({ name: "first", release, ...orders });
-    const ids = await site.store("Order", 100);
-    await expect.poll(() => site.done()).toEqual(ids);
-    const both = ["Order", "Refund"];
-    for (const { types, ...build } of [
-      { name: "added", subscriptions: both, types: both },
-      { name: "widened", subscriptions: ["shop.>"], types: [...both, "Voucher"] },
-      { name: "narrowed", subscriptions: ["Order", "Voucher"], types: ["Order", "Voucher"] },
-      { name: "removed", subscriptions: ["Voucher"], types: ["Voucher"] },
-    ]) {
-      // The API is deployed first. Its jobs reach the old worker, then none, and then the new one.
-      const store = async () => {
-        for (const type of types.toReversed()) ids.push(...(await site.store(type, 50)));
-      };
-      await store();
-      await worker.stop();
-      await store();
-      worker = await site.deploy(build);
-      await store();
-      await expect.poll(() => site.done(), { message: build.name }).toEqual(ids);
-      // The operator removes the replaced consumers, as the incidents and the guide say.
-      for (const name of new Set(worker.incidents.join(" ").match(/(?<=consumer rm SHOP )\S+/g))) {
-        await site.manager.consumers.delete("SHOP", name);
-      }
-    }
+test("a service adds, widens, narrows and removes subscriptions, and runs each job once", async () => {
+  const site = await Site.open();
+  let worker = await site.deploy({ name: "first", ...orders });
+  const ids = await site.store("Order", 100);
+  await expect.poll(() => site.done()).toEqual(ids);
+  const both = ["Order", "Refund"];
+  for (const { types, ...build } of [
+    { name: "added", subscriptions: both, types: both },
+    { name: "widened", subscriptions: ["shop.>"], types: [...both, "Voucher"] },
+    { name: "narrowed", subscriptions: ["Order", "Voucher"], types: ["Order", "Voucher"] },
+    { name: "removed", subscriptions: ["Voucher"], types: ["Voucher"] },
+  ]) {
+    // The API is deployed first. Its jobs reach the old worker, then none, and then the new one.
+    const store = async () => {
+      for (const type of types.toReversed()) ids.push(...(await site.store(type, 50)));
+    };
+    await store();
     await worker.stop();
-    expect(await site.done()).toEqual(ids);
-  },
-);
+    await store();
+    worker = await site.deploy(build);
+    await store();
+    await expect.poll(() => site.done(), { message: build.name }).toEqual(ids);
+    // The operator removes the replaced consumers, as the incidents and the guide say.
+    for (const name of new Set(worker.incidents.join(" ").match(/(?<=consumer rm SHOP )\S+/g))) {
+      await site.manager.consumers.delete("SHOP", name);
+    }
+  }
+  await worker.stop();
+  expect(await site.done()).toEqual(ids);
+});
 
 test("a rollback to a consumer that was left behind skips no job, and warns of the repeats", async () => {
   const site = await Site.open();
@@ -77,24 +66,21 @@ test("a restart repeats no job, and costs no attempt, when slow jobs follow quic
   expect(await site.done(({ attempt }) => attempt > 1)).toEqual([]);
 });
 
-test.each(firstVersions)(
-  "a rollback repeats no job that %s has finished, although its consumer is removed",
-  async (_, release) => {
-    const site = await Site.open();
-    const subscriptions = ["Order", "Refund"];
-    const first = await site.deploy({ name: "first", release, subscriptions });
-    const ids = await site.store("Refund", 50);
-    await expect.poll(() => site.done()).toEqual(ids);
-    await first.stop();
-    await (await site.deploy({ name: "removed", ...orders })).stop();
-    await site.manager.consumers.delete("SHOP", (await site.consumerOf("Refund")).name);
-    const { incidents } = await site.deploy({ name: "rolled back", subscriptions });
-    ids.push(...(await site.store("Refund", 50)));
-    await expect.poll(() => site.consumerOf("Refund")).toMatchObject(idle);
-    expect(await site.done()).toEqual(ids);
-    expect(incidents.join()).toContain("its earlier consumer was removed");
-  },
-);
+test("a rollback repeats no finished job, although its consumer is removed", async () => {
+  const site = await Site.open();
+  const subscriptions = ["Order", "Refund"];
+  const first = await site.deploy({ name: "first", subscriptions });
+  const ids = await site.store("Refund", 50);
+  await expect.poll(() => site.done()).toEqual(ids);
+  await first.stop();
+  await (await site.deploy({ name: "removed", ...orders })).stop();
+  await site.manager.consumers.delete("SHOP", (await site.consumerOf("Refund")).name);
+  const { incidents } = await site.deploy({ name: "rolled back", subscriptions });
+  ids.push(...(await site.store("Refund", 50)));
+  await expect.poll(() => site.consumerOf("Refund")).toMatchObject(idle);
+  expect(await site.done()).toEqual(ids);
+  expect(incidents.join()).toContain("its earlier consumer was removed");
+});
 
 test("a handler moves to another service by the two steps of the guide, and runs each job once", async () => {
   const site = await Site.open();
@@ -152,8 +138,9 @@ test("orders with a new enum value outlast the worker that refuses them", async 
 test("5,000 failing orders hold up no others, and run once the bank is back", async () => {
   const site = await Site.open();
   const build = { stream: { attemptsMax: 100, retryDelaysMs: [20_000] }, ...orders };
-  // The consumer begins with the limits of 0.5.
-  await (await site.deploy({ name: "old", release: "0.5", ...build })).stop();
+  // The consumer begins with a limit below the number of failing orders.
+  const limited = { ...build.stream, inFlightMax: 500 };
+  await (await site.deploy({ name: "old", ...build, stream: limited })).stop();
   writeFileSync(site.outagePath, "");
   const first = await site.deploy({ name: "first", ...build });
   const failing = await site.store("Order", 5_000, "bank");
@@ -166,27 +153,10 @@ test("5,000 failing orders hold up no others, and run once the bank is back", as
   expect(await site.countOf(letters)).toBe(0);
 });
 
-test("the jobs that a worker of 0.5 has returned run, from the same consumer", async () => {
+test("three workers share a service through rolling restarts", async () => {
   const site = await Site.open();
-  const build = { name: "old", release: "0.5", concurrency: 1, ...orders };
-  await (await site.deploy(build)).stop();
-  const skipped = await site.store("Order", 1_000);
-  const ids = await site.store("Order", 600);
-  await (await site.deploy({ skipsUpTo: skipped.length, stopsAt: ids[0], ...build })).ended;
-  const before = await site.consumerOf("Order");
-  expect(before?.num_ack_pending).toBeGreaterThan(0);
-  await site.deploy({ name: "new", stream: { attemptsMax: 1 }, ...orders });
-  await expect.poll(() => site.done()).toEqual(ids);
-  await expect.poll(() => site.consumerOf("Order")).toMatchObject(idle);
-});
-
-test("workers of 0.5 to 0.7 and this version share a service, through restarts and an upgrade", async () => {
-  const site = await Site.open();
-  const builds = firstVersions.map(([name, release]) => ({
-    name,
-    release,
-    subscriptions: ["Order", "Refund"],
-  }));
+  const subscriptions = ["Order", "Refund"];
+  const builds = ["first", "second", "third"].map((name) => ({ name, subscriptions }));
   // If several create the consumer at once, one of them may get its first job only after two seconds.
   const workers = [];
   for (const build of builds) workers.push(await site.deploy(build));
@@ -195,8 +165,7 @@ test("workers of 0.5 to 0.7 and this version share a service, through restarts a
   for (const { name } of builds) {
     expect(await site.done(({ worker }) => worker === name)).not.toEqual([]);
   }
-  const upgraded = builds.map((build) => ({ ...build, release: undefined }));
-  for (const [index, build] of [...builds.entries(), ...upgraded.entries()]) {
+  for (const [index, build] of builds.entries()) {
     ids.push(...(await site.store("Order", 500)));
     const restart = workers[index].stop().then(() => site.deploy(build));
     ids.push(...(await site.store("Order", 500)));
@@ -207,11 +176,10 @@ test("workers of 0.5 to 0.7 and this version share a service, through restarts a
   expect(await site.done()).toEqual(ids);
 });
 
-test("the letters of 0.5 name their service, and their retry spares another service of 0.5", async () => {
+test("dead letters name their service, and their retry spares another service", async () => {
   const site = await Site.open();
-  const released = { release: "0.5", ...orders };
-  const old = await site.deploy({ name: "old", declines: "card", ...released });
-  await site.deploy({ name: "shipping", stream: { service: "shipping" }, ...released });
+  const old = await site.deploy({ name: "old", declines: "card", ...orders });
+  await site.deploy({ name: "shipping", stream: { service: "shipping" }, ...orders });
   const ids = await site.store("Order", 10);
   const alerts = new NatsGanglion(site.optionsOf({ from: "all" }));
   onTestFinished(() => alerts.close());

@@ -1,7 +1,6 @@
 /** Site: a NATS cluster of three, to which a test deploys workers. nats.js reads their results. */
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { cpSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import type { JetStreamManager } from "@nats-io/jetstream";
 import { Namespace, Neuron, Plexus } from "plexo";
@@ -14,23 +13,12 @@ import { startServer } from "../../services/nats/server.ts";
 import { endWithUs } from "../../support/end-with-us.ts";
 import { NatsCluster } from "../../support/nats-cluster.ts";
 import type { NatsServer } from "../../support/nats-server.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 
-const commits = {
-  "0.5": "b96e2754",
-  "0.6": "6398ae39",
-  "0.7": "05e4eeb2",
-  "0.8": "034bba3e",
-  "0.9": "c535acbc",
-} as const;
-
-/** One release of a worker's code. */
+/** One version of a worker's code. */
 interface Build {
   readonly name: string;
   /** Names of types in the namespace `shop`, or patterns. Each is ready before the next begins. */
   readonly subscriptions: readonly string[];
-  /** Default: this version. */
-  readonly release?: keyof typeof commits;
   /** A type whose jobs it takes as a worker of another service, through a second transport. */
   readonly adopts?: { readonly type: string; readonly service: string };
   readonly lingerMs?: number;
@@ -40,15 +28,12 @@ interface Build {
   readonly methods?: readonly string[];
   /** The payment method whose jobs fail permanently. */
   readonly declines?: string;
-  /** Jobs up to this id end at once without a result, so that a released worker pulls ahead. */
+  /** Jobs up to this id end at once without a result. */
   readonly skipsUpTo?: number;
-  /** The job during which the worker closes. */
-  readonly stopsAt?: number;
 }
 
 interface Worker {
   readonly incidents: string[];
-  readonly ended: Promise<unknown>;
   stop(): Promise<unknown>;
   retryDeadLetters(): void;
 }
@@ -60,17 +45,8 @@ interface Result {
   readonly attempt: number;
 }
 
-const currentPath = fileURLToPath(new URL("worker.js", import.meta.url));
+const workerPath = fileURLToPath(new URL("worker.js", import.meta.url));
 const batchCount = 200;
-
-/** Copies the worker into a released package, where "plexo" names that release. Returns its path. */
-function installReleased(version: keyof typeof commits): string {
-  const release = new ReleasedPackage(commits[version]);
-  onTestFinished(() => release.remove());
-  const path = release.file("deployed-worker");
-  cpSync(currentPath, path);
-  return path;
-}
 
 export class Site {
   readonly manager: JetStreamManager;
@@ -100,9 +76,7 @@ export class Site {
   async deploy(build: Build): Promise<Worker> {
     const options = this.optionsOf({ service: "billing", ...build.stream });
     const argument = JSON.stringify({ build, options, outagePath: this.outagePath });
-    const child = fork(build.release ? installReleased(build.release) : currentPath, [argument], {
-      execArgv: [],
-    });
+    const child = fork(workerPath, [argument], { execArgv: [] });
     endWithUs(child);
     onTestFinished(() => void child.kill("SIGKILL"));
     const incidents: string[] = [];
@@ -118,7 +92,7 @@ export class Site {
       child.kill("SIGTERM");
       return ended;
     };
-    return { incidents, ended, stop, retryDeadLetters: () => void child.send("retry") };
+    return { incidents, stop, retryDeadLetters: () => void child.send("retry") };
   }
 
   /** Stores jobs through an API whose schema has the method. Resolves with their ids, which ascend. */

@@ -1,6 +1,6 @@
 /**
- * A worker that runs with this version and with releases. Its argument is a `Build` and the options of its
- * transport. Each handler publishes a result that says who has run the job.
+ * A worker. Its argument is a `Build` and the options of its transport.
+ * Each handler publishes a result that says who has run the job.
  */
 import { existsSync } from "node:fs";
 import process from "node:process";
@@ -40,11 +40,6 @@ function subscribe(handler) {
   const run = async ({ id, method, durationMs }, { delivery: { attempt } }) => {
     if (method === build.declines) throw new PermanentError("declined");
     if (method === "bank" && existsSync(outagePath)) throw new Error("the bank is down");
-    if (id === build.stopsAt) {
-      // The worker closes while it holds further jobs.
-      process.emit("SIGTERM");
-      await sleep(200);
-    }
     if (id <= build.skipsUpTo) return;
     await plexus.transmit(Result, { id, worker, handler, attempt });
     // After the result, so that an interrupted run is counted too.

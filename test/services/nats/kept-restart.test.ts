@@ -10,9 +10,9 @@ import { Neuron } from "../../../src/core/neuron.ts";
 import { Question } from "../../../src/core/question.ts";
 import { Plexus } from "../../../src/plexus/plexus.ts";
 import { StoreError } from "../../../src/util/errors.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import { join, manage, streamName } from "./brewery.ts";
 import { connect, startServer } from "./server.ts";
+import { startStoredServer } from "./stored-streams.ts";
 
 const brewery = new Namespace("dev.brewery");
 const keep = ({ tank }) => tank;
@@ -23,8 +23,8 @@ const Mode = new Neuron("Mode", brewery, jsonCodec(), { keep: true });
 /** For a close that still has changes to send. */
 const patiently = { lingerMs: 30_000 };
 
-function plexusOf({ ganglion }, PlexusClass = Plexus) {
-  const plexus = new PlexusClass({ ganglia: [ganglion] });
+function plexusOf({ ganglion }) {
+  const plexus = new Plexus({ ganglia: [ganglion] });
   const incidents = [];
   plexus.on("incident", (incident) => incidents.push(incident));
   onTestFinished(() => plexus.close());
@@ -168,25 +168,12 @@ test("programs without a kept type create no bucket", async () => {
   expect(await streams.names().next()).toEqual([streamName]);
 });
 
-test("a released program and a new one find each other's last value", async () => {
-  const server = await startServer({ jetstream: true });
-  const release = new ReleasedPackage("e1bdc62a");
-  onTestFinished(() => release.remove());
-  const [old, json] = [await release.load("index"), await release.load("codec/json")];
-  const OldMode = new old.Neuron("Mode", new old.Namespace("dev.brewery"), json.jsonCodec(), {
-    keep: true,
-  });
-  const oldProgram = async () => {
-    const ganglion = await old.openGanglion(`nats://${server.address}?stream=${streamName}`);
-    return plexusOf({ ganglion }, old.Plexus);
-  };
-  const current = await program(server);
-  await current.transmit(Mode, "new");
-  await current.close(patiently);
-  const released = await oldProgram();
-  expect((await stateIn(released, OldMode)).get()).toBe("new");
-  await released.transmit(OldMode, "old");
-  await released.close();
+test("the last value that 0.2 has stored in a stream stays until a program replaces it", async () => {
+  const { server } = await startStoredServer("0.2", "last-value");
+  const first = await program(server);
+  expect((await stateIn(first, Mode)).all()).toMatchObject([{ value: "night", isStored: true }]);
+  await first.transmit(Mode, "new");
+  await first.close(patiently);
   const mode = await stateIn(await program(server), Mode);
-  expect(mode.all()).toMatchObject([{ value: "old", isStored: true }]);
+  expect(mode.all()).toMatchObject([{ value: "new", isStored: true }]);
 });

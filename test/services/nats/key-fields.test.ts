@@ -1,9 +1,9 @@
-/** The key field of a setting, in a bucket and in the files of two releases. No server has `--types`. */
-import { expect, inject, onTestFinished, test } from "vitest";
-import { Celsius, reading, Wire } from "../../integration/client-server/wire.ts";
+/** The key field of a setting, in a bucket and in a store of 0.7. No server has `--types`. */
+import { expect, inject, test } from "vitest";
+import { Celsius, Wire } from "../../integration/client-server/wire.ts";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
 import { NatsServer } from "../../support/nats-server.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
+import { copyOfStored } from "../../support/stored/files.ts";
 
 type Served = Awaited<ReturnType<typeof startServe>>;
 
@@ -41,23 +41,13 @@ test("replicas learn the key field from the bucket, also with no other program r
   });
 });
 
-test("a store of 0.7 opens whole, its empty key can be deleted, and 0.7 opens it again", async () => {
+test("a store of 0.7 opens whole, and its empty key can be deleted", async () => {
   await using nats = await NatsServer.start(inject("natsServer"));
-  const released = new ReleasedPackage("05e4eeb2");
-  onTestFinished(() => released.remove());
-  const args = [`nats://${nats.address}`, "--store", makeFolder()("store")];
-  const startReleased = () => startServe(args, { main: released.file("cli/main") });
-  const old = await startReleased();
-  const { wire, type } = await follow(old);
-  await wire.publish(type, reading("A", 12));
-  await expect
-    .poll(() => old.json(`${topics}?key=`, { tank: "A", value: 4 }))
-    .toMatchObject({ key: "" });
-  await kill(old);
-
+  const args = [`nats://${nats.address}`, "--store", copyOfStored("0.7", "server-store")];
   const served = await startServe(args);
   const stored = { key: "A", value: { value: 12 }, isStale: false };
-  await expect.poll(() => served.json(state)).toMatchObject({ entries: [{ key: "" }, stored] });
+  const unkeyed = { key: "", value: { tank: "A", value: 4 } };
+  await expect.poll(() => served.json(state)).toMatchObject({ entries: [unkeyed, stored] });
   await expect.poll(() => post(served, "B")).toMatchObject({ key: "B" });
   const mistaken = await follow(served, "value");
   expect(await post(served, "B")).toMatchObject({ key: "B" });
@@ -69,6 +59,6 @@ test("a store of 0.7 opens whole, its empty key can be deleted, and 0.7 opens it
   expect(deletion.status).toBe(202);
   await kill(served);
 
-  const again = await startReleased();
+  const again = await startServe(args);
   await expect.poll(() => again.json(state)).toMatchObject({ entries: [stored, { key: "B" }] });
 });

@@ -11,22 +11,9 @@ import { fileStore } from "plexo/store";
 import { expect, onTestFinished } from "vitest";
 import { startServe } from "../../support/console/running-serve.ts";
 import { Relay } from "../../support/relay.ts";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import { startServer } from "./server.ts";
 
 export const today = { ...plexo, jsonCodec, ClientServer, HttpGateway, fileStore };
-
-export async function released(
-  commit: "b96e2754" | "6398ae39" | "05e4eeb2" | "034bba3e" | "c535acbc",
-  ...more: string[]
-): Promise<typeof today> {
-  const release = new ReleasedPackage(commit);
-  onTestFinished(() => release.remove());
-  const names = ["index", "codec/json", ...more];
-  const library = {};
-  for (const name of names) Object.assign(library, await release.load(name));
-  return library as typeof today;
-}
 
 export function targetIn(library: typeof today, durable = true) {
   const namespace = new library.Namespace("dev.brewery");

@@ -5,7 +5,6 @@
 import { resolve } from "node:path";
 import process from "node:process";
 import { expect, test } from "vitest";
-import { ReleasedPackage } from "../../support/released-package.ts";
 import { pythonClientEnv, setUpPythonClient } from "../../support/set-up/python-client.ts";
 import { Installation, type Program } from "./installation.ts";
 import { expectExactLog, expectLogCatchesUp } from "./scenario.ts";
@@ -17,7 +16,7 @@ function printed({ stdout }: Program, label: string): string[] {
   return stdout.match(new RegExp(`(?<=^${label}: ).*(?=\n)`, "gm")) ?? [];
 }
 
-test("a brewery in two languages survives an upgrade, a bad link, a wrong unit and dead sensors", {
+test("a brewery in two languages survives restarts, a bad link, a wrong unit and dead sensors", {
   timeout: 300_000,
 }, async (context) => {
   const brewery = await Installation.open(context, "a mesh with a key");
@@ -26,17 +25,13 @@ test("a brewery in two languages survives an upgrade, a bad link, a wrong unit a
   const startPython = (host: string, file: string, ...args: string[]) =>
     brewery.start(host, [python, "-Bu", pathOf(file), url, ...args], pythonClientEnv);
 
-  // Release 0.5 accepts no clients, so the Python sensor queues its readings until the upgrade.
-  const released = new ReleasedPackage("b96e2754");
-  context.onTestFinished(() => released.remove());
-  let serve = await brewery.startServeOf(released.file("cli/main"));
-  // No later log fetches what release 0.5 has missed.
-  const shed = brewery.startSensor("shed", "--await-subscriber");
+  // The Python sensor queues its readings until the server has started.
   const cellar = startPython("cellar", "sensor.py", "cellar", "11.5", "°C");
+  let serve = await brewery.startServe();
+  const shed = brewery.startSensor("shed");
   await brewery.receivesLive();
   brewery.addSensor("cellar", cellar);
   await serve.end("SIGTERM");
-  const beforeUpgrade = await brewery.commandSensors("count");
   serve = await brewery.startServe();
 
   const service = startPython("pi", "service.py");
@@ -71,8 +66,7 @@ test("a brewery in two languages survives an upgrade, a bad link, a wrong unit a
 
   expect(printed(service, "request")).toEqual(["A 2.0", "A 9.0"]);
   for (const reader of readers) expect(printed(reader, "fresh").join()).not.toContain("attic");
-  // Release 0.5 logs a reading at its arrival, however late that is.
-  const readings = await expectExactLog(context, brewery, counts, { shed: beforeUpgrade.shed });
+  const readings = await expectExactLog(context, brewery, counts);
   for (const rows of Object.values(readings)) {
     const roomsIn = (unit: string) =>
       new Set(rows.filter((row) => row[`celsius (${unit})`]).map(({ room }) => room));

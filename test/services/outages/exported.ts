@@ -79,16 +79,8 @@ export function repeatedReadings(tables: Tables, counts: Counts): string[] {
   return findNumbers(tables, counts, (rows) => rows.length > 1);
 }
 
-/**
- * @param untimed How many of the first readings may have any time.
- * @param clockStepMs A step of the machine's clock. A reading and its row can be on either side of it.
- */
-export function mistimedReadings(
-  tables: Tables,
-  counts: Counts,
-  untimed: Counts,
-  clockStepMs: number,
-): string[] {
+/** @param clockStepMs A step of the machine's clock. A reading and its row can be on either side of it. */
+export function mistimedReadings(tables: Tables, counts: Counts, clockStepMs: number): string[] {
   const errorMsMax = timeErrorMsMax + Math.abs(clockStepMs);
   const trueTimes = new Map<string, number>();
   for (const type of types)
@@ -101,9 +93,7 @@ export function mistimedReadings(
     const latestMs = Math.max(earliestMs, nextMs - sensorIntervalMs);
     return timeOf(row) >= earliestMs - errorMsMax && timeOf(row) <= latestMs + errorMsMax;
   };
-  const isTimed = (row: Row, type: string) =>
-    Number(row.number) >= (untimed[row["room"] ?? ""]?.[type] ?? 0);
-  const isWrong = (row: Row, type: string) => isTimed(row, type) && !isOnTime(row, type);
+  const isWrong = (row: Row, type: string) => !isOnTime(row, type);
   const found = findNumbers(tables, counts, (rows, type) => rows.some((row) => isWrong(row, type)));
   if (found.length === 0) return [];
   const errorsMs = types
@@ -118,22 +108,12 @@ export function reportedLosses(tables: Tables): string[] {
 }
 
 /** A reading at the edge of a minute may fall on either side, so its exported time decides. */
-export function wrongMeans(readings: Tables, means: Tables, untimed: Counts): string[] {
+export function wrongMeans(readings: Tables, means: Tables): string[] {
   return types.flatMap((type) => {
-    // Release 0.5 can log a reading as a snapshot. That counts only if it has overtaken its message,
-    // which takes an earlier one, or if its minute has no message.
-    const isUncounted = (row: Row) =>
-      row["note"] === "snapshot" &&
-      Number(row.number) < (untimed[row["room"] ?? ""]?.[type] ?? 0) &&
-      !followsMessage(row, readings[type]);
     const expected = groupByMinute(readings[type]);
     const actual = groupByMinute(means[type]);
     return [...new Set([...expected.keys(), ...actual.keys()])].flatMap((minute) => {
-      const all = expected.get(minute) ?? [];
-      const counted = all.filter((row) => !isUncounted(row));
-      const values = (counted.length > 0 ? counted : all.slice(-1)).map((row) =>
-        Number(row[celsius]),
-      );
+      const values = (expected.get(minute) ?? []).map((row) => Number(row[celsius]));
       const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
       const rows = actual.get(minute) ?? [];
       const isRight =
@@ -146,11 +126,6 @@ export function wrongMeans(readings: Tables, means: Tables, untimed: Counts): st
         : [`${type} of ${minute}: ${found || "no row"}, not ${mean} of ${values.length}`];
     });
   });
-}
-
-function followsMessage(row: Row, rows: readonly Row[]): boolean {
-  const earlier = rows.slice(0, rows.indexOf(row));
-  return earlier.some(({ room, note }) => room === row.room && note === "");
 }
 
 function groupByMinute(rows: readonly Row[]): Map<string, Row[]> {

@@ -29,8 +29,7 @@ interface KeptState {
 
 const clockErrorsMs = { cellar: 0, shed: -3_600_000 };
 const rooms = Object.keys(clockErrorsMs);
-const currentMain = resolve("dist/cli/main.js");
-const plexo = [process.execPath, currentMain];
+const plexo = [process.execPath, resolve("dist/cli/main.js")];
 
 export class Installation {
   readonly folder: string = mkdtempSync(join(tmpdir(), "plexo-outages-"));
@@ -68,27 +67,21 @@ export class Installation {
     return Math.round(Date.now() - performance.now() - this.#wallOffsetMs);
   }
 
-  startServe(...options: string[]): Promise<Program> {
-    return this.startServeOf(currentMain, ...options);
-  }
-
-  /** @param main The file of the command, which may belong to an earlier release. */
-  async startServeOf(main: string, ...options: string[]): Promise<Program> {
-    const command = [process.execPath, main, "serve", this.#urls.serve, "--host", "0.0.0.0"];
+  async startServe(...options: string[]): Promise<Program> {
+    const command = [...plexo, "serve", this.#urls.serve, "--host", "0.0.0.0"];
     const files = ["--log", "log.mcap", "--max-size", "1GB", "--token-file", "token"];
     const serve = this.start("pi", [...command, ...files, ...options], this.serveEnv);
     await this.#prints(serve, "http://");
     return serve;
   }
 
-  startSensor(room: keyof typeof clockErrorsMs, ...options: string[]): Program {
+  startSensor(room: keyof typeof clockErrorsMs): Program {
     const command = [process.execPath, resolve("test/services/outages/sensor.js")];
     const sensor = this.start(room, [
       ...command,
       room,
       this.#urls.sensor,
       `${clockErrorsMs[room]}`,
-      ...options,
     ]);
     this.addSensor(room, sensor);
     return sensor;

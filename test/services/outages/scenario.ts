@@ -89,23 +89,19 @@ export async function expectLogCatchesUp(
   return counts;
 }
 
-/**
- * @param untimed As for `mistimedReadings`.
- * @returns The exported readings.
- */
+/** @returns The exported readings. */
 export async function expectExactLog(
   { expect }: TestContext,
   { folder, clockStepMs }: Installation,
   counts: Counts,
-  untimed: Counts = {},
 ): Promise<Tables> {
   const readings = await exportLog(folder);
   expect({
     missing: missingReadings(readings, counts),
     repeated: repeatedReadings(readings, counts),
-    mistimed: mistimedReadings(readings, counts, untimed, clockStepMs),
+    mistimed: mistimedReadings(readings, counts, clockStepMs),
     losses: reportedLosses(readings),
-    wrongMeans: wrongMeans(readings, await exportLog(folder, "--every", "1m"), untimed),
+    wrongMeans: wrongMeans(readings, await exportLog(folder, "--every", "1m")),
   }).toEqual({ missing: [], repeated: [], mistimed: [], losses: [], wrongMeans: [] });
   return readings;
 }

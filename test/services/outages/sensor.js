@@ -1,5 +1,5 @@
 /**
- * `node sensor.js NAME URL CLOCK_ERROR_MS [--await-subscriber]`: sends a numbered sine wave, as a kept type
+ * `node sensor.js NAME URL CLOCK_ERROR_MS`: sends a numbered sine wave, as a kept type
  * and as a plain one. After each line of its input, it prints how many readings of each type it has sent.
  */
 import process from "node:process";
@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { setImmediate as nextTick } from "node:timers/promises";
 import { reading } from "./reading.js";
 
-const [name, url, clockError, option] = process.argv.slice(2);
+const [name, url, clockError] = process.argv.slice(2);
 const intervalMs = 200;
 const wavePeriodMs = 40_000;
 const burstCount = 8_000;
@@ -29,8 +29,6 @@ const neurons = {
 };
 const counts = { Kept: 0, Plain: 0 };
 const plexus = new Plexus({ name, ganglia: [await openGanglion(url)] });
-if (option === "--await-subscriber")
-  await Promise.all(Object.values(neurons).map((neuron) => plexus.ready(neuron)));
 
 /** @param {"Kept" | "Plain"} type */
 function send(type) {

@@ -1,22 +1,19 @@
 import { copyFile } from "node:fs/promises";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { createRecorder, openRecording } from "../../../../src/tools/record/index.ts";
 import { eventsOf, message, startMs, temporaryPath } from "../../../support/recording-files.ts";
-import { ReleasedPackage } from "../../../support/released-package.ts";
+import { storedPath } from "../../../support/stored/files.ts";
 
 const in1970 = 60_000 - startMs;
 const in2200 = Date.UTC(2200, 0) - startMs;
 const at = (offsetMs) => message(offsetMs, { sequence: 1 });
 
-test("a jump within a chunk of an earlier version hides no reading", async () => {
-  const released = new ReleasedPackage("4bf95755");
-  onTestFinished(() => released.remove());
-  const path = await temporaryPath();
-  const file = await (await released.load("record/index")).createRecordingFile(path);
-  for (const offsetMs of [in1970, in1970 + 1, 0, 1, 2, in2200]) void file.write(at(offsetMs));
-  await file.close();
+test("a jump within a chunk of 0.3 hides no reading", async () => {
+  const path = storedPath("0.3", "clock-jumps.mcap");
   expect((await openRecording(path)).info).toMatchObject({ firstMs: startMs, lastMs: startMs + 2 });
   expect(await eventsOf(path, { fromMs: startMs + 1, toMs: startMs + 1 })).toEqual([at(1)]);
+  const payloads = (await eventsOf(path)).map(({ payload }) => payload);
+  expect(payloads).toEqual([in1970, in1970 + 1, 0, 1, 2, in2200].map((each) => at(each).payload));
 });
 
 test("a file is being written only while a recorder has its name", async () => {
