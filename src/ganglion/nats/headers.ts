@@ -182,7 +182,7 @@ export function ownIdIn(headers: MsgHdrs | undefined, hasCopiedHeaders: boolean)
 export interface LetterOrigin {
   readonly service: string;
   readonly jobSequence: number;
-  /** The pattern of the subscription that has failed. Undefined for a topic, and from plexo 0.5. */
+  /** The pattern of the subscription that has failed. Undefined for a topic, or if the letter names none. */
   readonly target: string | undefined;
 }
 

@@ -118,8 +118,8 @@ export interface NatsOptions extends GanglionOptions, NatsCredentials {
   readonly prefix?: string | undefined;
   /**
    * Sends heartbeats, snapshots and replies on subjects that read-only users may not publish
-   * to, and ignores them elsewhere. Set it in all programs that use kept types or requests on this server;
-   * plexo 0.4 and earlier cannot take part. Default: false.
+   * to, and ignores them elsewhere. Set it in all programs that use kept types or requests on this server.
+   * Default: false.
    */
   readonly protectedState?: boolean | undefined;
   /**

@@ -1,7 +1,7 @@
 /**
  * Decides whether the last message of a topic in the stream is its value. That is the case for a
- * type without keys whose sender does not write to the bucket: an earlier version of plexo, `plexo
- * send`, a non-plexo client, or a user without permission.
+ * type without keys whose sender does not write to the bucket: `plexo send`, a non-plexo
+ * client, or a user without permission.
  */
 import type { Impulse } from "../../../core/impulse.ts";
 import type { Label } from "../../../core/impulse-id.ts";

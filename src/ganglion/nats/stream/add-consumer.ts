@@ -2,9 +2,8 @@
  * Adds a consumer to a stream or bucket. nats-server 2.15 allows 1,000 unless the stream or its
  * account sets `max_consumers`, so plexo raises the limit of its own streams when they reach it.
  *
- * Setting it at creation would do harm. In a cluster, an earlier release fails to open if it creates
- * the stream at the same time with other settings. And nats-server 2.9 no longer loads a stream once
- * its account has a lower limit.
+ * Setting it at creation would do harm: nats-server 2.9 no longer loads a stream once its account
+ * has a lower limit.
  */
 import type {
   ConsumerConfig,

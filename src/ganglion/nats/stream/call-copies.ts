@@ -5,7 +5,6 @@
  */
 import { isPattern, type TopicPattern } from "../../../core/topic.ts";
 import { PeerError } from "../../../util/errors.ts";
-import { callHeaderName } from "../../brokered/marks.ts";
 import { MinimalSubscriptions } from "../../brokered/minimal-subscriptions.ts";
 import type { DataPlaneOwner } from "../data-plane.ts";
 import { arrivalOf, isUnstored, type ReceivedMessage } from "../headers.ts";
@@ -62,10 +61,8 @@ export class CallCopies {
           if (!this.#subjects.isSystemMatch(target, message.subject)) this.#receive(message);
         } else if (this.#requestTopics.mayBeUncaptured(this.#subjects.topicOf(message.subject))) {
           void this.#receiveUnlessCaptured(message);
-        } else if (!isNeeded) {
-          // plexo 0.4 and earlier store their requests.
-          isNeeded = message.headers?.has(callHeaderName) === true;
-          if (!isNeeded && ++storedCount === storedMax) void this.#link.unsubscribe(subscription);
+        } else if (!isNeeded && ++storedCount === storedMax) {
+          void this.#link.unsubscribe(subscription);
         }
       },
     };

@@ -1,9 +1,6 @@
 /**
  * The limits of a consumer. A job that waits for a retry counts as unacknowledged, so the default of a
  * service is far above what its workers hold.
- *
- * Workers of plexo 0.5 set a `max_ack_pending` of 500. A new worker raises that limit when the
- * service reaches it, and reports that.
  */
 import type { ConsumerConfig, ConsumerInfo } from "@nats-io/jetstream";
 import { ackPendingExceeded, isServerError } from "../server-errors.ts";
@@ -25,15 +22,6 @@ export async function withLimits(
     if (ackPendingMax === inFlightMax || !isServerError(cause, ackPendingExceeded)) throw cause;
     return write({ ...limits, max_ack_pending: inFlightMax });
   }
-}
-
-/**
- * True if the consumer has the limit that a worker of plexo 0.5 sets when it starts, and this worker
- * wants a higher one. Nothing else shows such a worker.
- */
-export function hasOldLimit({ config }: ConsumerInfo, options: CompleteStreamOptions): boolean {
-  const { inFlightMax, ackPendingMax } = options;
-  return config.max_ack_pending === inFlightMax && ackPendingMax > inFlightMax;
 }
 
 /** True if jobs wait in the stream because too many are unacknowledged. */

@@ -156,7 +156,7 @@ export class DeadLetterRetries {
     if (!isSubscribed && (await this.#hasConsumer(manager, target))) return undefined;
     // The other subscriptions have had their own copies of the job.
     const isFor = (wanted = topic): boolean => wanted === target || !targets.includes(wanted);
-    // plexo 0.5 writes no job id, and has one letter for all subscriptions.
+    // A dead letter of plexo 0.5 or earlier has no job id, and is for all subscriptions.
     const isForOne = origin.target !== undefined || headerIn(headers, jobIdHeaderName) !== "";
     const pairing =
       isSubscribed && isForOne ? { target, isMain: true, mayRepeatId: true, isFor } : undefined;

@@ -7,7 +7,7 @@
  * `warnings` names what the guess can skip or repeat.
  */
 import type { ConsumerInfo, JetStreamManager } from "@nats-io/jetstream";
-import { isPattern, matches, type TopicPattern } from "../../../core/topic.ts";
+import { matches, type TopicPattern } from "../../../core/topic.ts";
 import { covers, overlaps } from "../../brokered/minimal-subscriptions.ts";
 import { classifyError, isServerError } from "../server-errors.ts";
 import type { Subjects } from "../subjects.ts";
@@ -233,21 +233,6 @@ export class ServiceHistory {
       const warning = `it may get jobs that the subscription to ${target} has already run`;
       return isUsedHere ? warning : `${warning}; ${remedy}`;
     });
-  }
-
-  /**
-   * For a consumer that plexo 0.5 has used. That version runs all handlers with one copy of a job,
-   * and acks the copies of other patterns unread.
-   */
-  upgradeWarnings(own: ConsumerInfo): string[] {
-    if (!isPattern(this.#parts.target)) return [];
-    return this.#overlapping
-      .filter(({ info }) => own.num_waiting > 0 || hasJobs(own) || hasJobs(info))
-      .map(
-        ({ target }) =>
-          `its handlers may miss or repeat jobs of ${target} that are stored before the last ` +
-          "worker of plexo 0.5 or earlier stops",
-      );
   }
 }
 

@@ -48,6 +48,17 @@ export class ServiceRecord {
   }
 
   /**
+   * Runs another change of a consumer between two updates of the list. Each change writes the
+   * consumer's whole configuration, so one would undo another that overlaps it.
+   */
+  betweenUpdates<T>(change: () => Promise<T>): Promise<T> {
+    const changed = this.#written.then(change);
+    const ignore = (): void => {};
+    this.#written = changed.then(ignore, ignore);
+    return changed;
+  }
+
+  /**
    * Adds the subscriptions that the list lacks. After a failure, the next worker that starts adds them.
    * @param hasCreated True if the caller has created its consumer. Only then is a failure reported.
    */
@@ -87,9 +98,7 @@ export class ServiceRecord {
     for (const [index, { info, target }] of present.slice(0, holdersMax).entries()) {
       const known = new Set(recordedIn(info));
       if (listFor(target, present).every((each) => known.has(each))) continue;
-      // plexo 0.5 lists its returned jobs at the end.
-      const [rest = ""] = /; unstarted: .*/.exec(info.config.description ?? "") ?? [];
-      const description = descriptionOf(target, present) + rest;
+      const description = descriptionOf(target, present);
       try {
         present[index] = {
           target,
