@@ -37,7 +37,7 @@ function expectedIn(version: string, file: "recording" | "log", values: typeof o
   return values.map((value, index) => ({ timeMs: timesMs[index], key: value.tank, value }));
 }
 
-/** The exported readings, each as its sender, tank and degrees. */
+/** The exported messages, each as its sender, tank and degrees. */
 async function exportOf(path: string): Promise<string[]> {
   const output = await temporaryPath("out.csv");
   const { exitCode } = await new TestShell().run("export", path, topic, "-o", output);
@@ -45,7 +45,7 @@ async function exportOf(path: string): Promise<string[]> {
   const lines = readFileSync(output, "utf8").replaceAll('"', "").trim().split(/\r?\n/);
   const [headings, ...rows] = lines.map((line) => line.split(/[,;]/));
   const columns = ["sender", "tank", "degrees (°C)"].map((heading) => headings.indexOf(heading));
-  const readings = rows.filter((cells) => cells[columns[2]] !== "");
+  const readings = rows.filter((cells) => cells[headings.indexOf("note")] === "");
   return readings.map((cells) => columns.map((column) => cells[column]).join(" "));
 }
 
@@ -72,7 +72,9 @@ describe.each(versionsFrom("0.3"))("a recording of %s", (version) => {
 
 describe.each(versionsFrom("0.4"))("a log of %s", (version) => {
   const hasClient = versionsFrom("0.6").includes(version);
-  const hasRemovedB = versionsFrom("0.8").includes(version);
+  // Without a file of last values, a server restores only what the log marks as its own values.
+  const withoutFile = version === "0.7" ? [ofClient] : [];
+  const restored = versionsFrom("0.8").includes(version) ? [ofSensor[2], ofClient] : withoutFile;
 
   test("has its readings with their times", async () => {
     const values = hasClient ? [...ofSensor, ofClient] : ofSensor;
@@ -85,20 +87,19 @@ describe.each(versionsFrom("0.4"))("a log of %s", (version) => {
     const log = join(folder, "log.mcap");
     const served = await startServe(["pair://127.0.0.1:0?bind", "--log", log, "--max-size", "1GB"]);
 
-    const restored = hasRemovedB ? [ofSensor[2], ofClient] : [];
     const { entries = [] } = await served.json(`/state/${topic}`);
     expect(entries).toMatchObject(restored.map((value) => ({ value, isStale: true })));
 
     const wire = await Wire.connect(served.socketUrl, {
       token: served.token,
-      name: "probe",
+      name: "dial",
       session,
     });
     const { seq } = await wire.line({ op: "welcome" });
     expect(seq).toBe(hasClient ? 1 : 0);
     wire.seq = seq;
     await wire.publish(wire.declare(Temperature, { keep: "tank" }), { tank: "D", degrees: 15 });
-    const logged = [...sensorRows, ...(hasClient ? ["probe C 14"] : []), "probe D 15"];
+    const logged = [...sensorRows, ...(hasClient ? ["probe C 14"] : []), "dial D 15"];
     await expect.poll(() => exportOf(log), { interval: 500 }).toEqual(logged);
   });
 });

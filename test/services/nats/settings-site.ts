@@ -13,7 +13,7 @@ import { startServe } from "../../support/console/running-serve.ts";
 import { Relay } from "../../support/relay.ts";
 import { startServer } from "./server.ts";
 
-export const today = { ...plexo, jsonCodec, ClientServer, HttpGateway, fileStore };
+export const today = { ...plexo, jsonCodec };
 
 export function targetIn(library: typeof today, durable = true) {
   const namespace = new library.Namespace("dev.brewery");
@@ -37,19 +37,16 @@ export async function delayedUrlOf(nats: { address: string }, delayMs: number): 
   return `nats://127.0.0.1:${relay.address.port}?stream=SITE`;
 }
 
-export async function startProgram(
-  url: string,
-  { library = today, transport = {}, store = "" } = {},
-) {
-  const plexus = new library.Plexus({
-    ganglia: [await library.openGanglion(url, transport)],
-    ...(store && { store: library.fileStore(store) }),
+export async function startProgram(url: string, { transport = {}, store = "" } = {}) {
+  const plexus = new plexo.Plexus({
+    ganglia: [await plexo.openGanglion(url, transport)],
+    ...(store && { store: fileStore(store) }),
   });
   const incidents: string[] = [];
   plexus.on("incident", ({ message }) => incidents.push(message));
   // It rejects after a deletion that NATS has denied.
   onTestFinished(() => plexus.close().catch(() => {}));
-  return { plexus, incidents, type: targetIn(library) };
+  return { plexus, incidents, type: targetIn(today) };
 }
 
 export function pageOf(url: string, options = {}) {
@@ -59,16 +56,13 @@ export function pageOf(url: string, options = {}) {
   return page;
 }
 
-export async function startReplica(
-  url: string,
-  { library = today, clients = {}, ...options } = {},
-) {
-  const program = await startProgram(url, { library, ...options });
+export async function startReplica(url: string, { clients = {}, ...options } = {}) {
+  const program = await startProgram(url, options);
   const types = [program.type];
   const server = createServer().listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
   await once(server, "listening");
-  const clientServer = new library.ClientServer(program.plexus, { server, types, ...clients });
+  const clientServer = new ClientServer(program.plexus, { server, types, ...clients });
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const page = pageOf(`ws://${address}`);
   return {

@@ -1,5 +1,6 @@
 /** Restores the streams and buckets that a release has left on a NATS server. See test/golden/README.md. */
 import { readFileSync } from "node:fs";
+import process from "node:process";
 import type { ConsumerConfig, JetStreamManager, StreamConfig } from "@nats-io/jetstream";
 import { headers as makeHeaders } from "@nats-io/transport-node";
 import { expect } from "vitest";
@@ -40,8 +41,15 @@ export async function startStoredServer(version: string, name: string) {
   const server = await startServer({ jetstream: true });
   const manager = await manage(server.address);
   const dump = readFileSync(storedPath(version, `${name}.json`), "utf8");
-  for (const stream of JSON.parse(dump).streams) await restoreStream(manager, stream);
+  for (const stream of JSON.parse(dump, omitUnsupported).streams)
+    await restoreStream(manager, stream);
   return { server, manager };
+}
+
+/** Leaves out the settings that nats-server 2.9 lacks, which the system may have. */
+function omitUnsupported(name: string, value: unknown): unknown {
+  const isNewer = ["compression", "consumer_limits", "metadata"].includes(name);
+  return isNewer && process.env["TEST_NATS"] === "system" ? undefined : value;
 }
 
 async function restoreStream(manager: JetStreamManager, stream: StoredStream): Promise<void> {
