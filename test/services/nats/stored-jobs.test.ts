@@ -30,7 +30,7 @@ async function openShop(version: string, dump: string, prefix?: string) {
     const runs: string[] = [];
     for (const type of types) {
       await worker.plexus.react(type, (job, { delivery }) => {
-        runs.push(`${job}, attempt ${delivery?.attempt}`);
+        runs.push(`${String(job)}, attempt ${delivery?.attempt}`);
       }).ready;
     }
     return { ...worker, runs };

@@ -41,8 +41,8 @@ export async function startStoredServer(version: string, name: string) {
   const server = await startServer({ jetstream: true });
   const manager = await manage(server.address);
   const dump = readFileSync(storedPath(version, `${name}.json`), "utf8");
-  for (const stream of JSON.parse(dump, omitUnsupported).streams)
-    await restoreStream(manager, stream);
+  const { streams } = JSON.parse(dump, omitUnsupported) as { streams: StoredStream[] };
+  for (const stream of streams) await restoreStream(manager, stream);
   return { server, manager };
 }
 

@@ -5,6 +5,7 @@ import * as z from "zod";
 
 const brewery = new Namespace("dev.brewery");
 const Reading = z.object({ tank: z.string(), degrees: z.number().meta({ unit: "°C" }) });
+/** @param {z.ZodType} field */
 const refinedWith = (field) => jsonCodec(z.object({ field }).refine(() => true));
 
 export const Temperature = new Neuron("Temperature", brewery, jsonCodec(Reading), {
