@@ -191,7 +191,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       void this.#controlCarrier.join();
       await this.#controlPlane.open(node);
       // pyplexo cannot read an encrypted network.
-      if (!hasKey) this.#dataPlane.forms.expectLegacyNodes();
+      if (!hasKey) this.#dataPlane.forms.expectPyplexoNodes();
     } catch (cause) {
       await this.#controlCarrier.close(0);
       await this.#sockets.close();
@@ -339,8 +339,8 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   /** Goes by announcements, because `receivers` may count a node only after it has got a message. */
   #mayHaveSubscriber(topic: string): boolean {
     const control = this.#controlPlane;
-    // Legacy peers do not announce their subscriptions.
-    if (control.hasLegacyPeers || control.hasActiveSubscriber(topic)) return true;
+    // pyplexo peers do not announce their subscriptions.
+    if (control.hasPyplexoPeers || control.hasActiveSubscriber(topic)) return true;
     if (this.junction?.hasHandler?.(topic, this) === true) return true;
     if (this.junction?.isHeard(topic) ?? control.hasSubscriber(topic)) return true;
     // A sensor whose only subscriber is a logger is healthy, unless its type seems misspelt.

@@ -21,9 +21,9 @@ export interface Tally {
   withRivals: number;
   delivered: number;
   moves: number;
-  /** See `LegacyMeetings`. */
-  legacyHeld: number;
-  legacyMet: number;
+  /** See `PyplexoMeetings`. */
+  pyplexoHeld: number;
+  pyplexoMet: number;
   /**
    * The number of schedules that may converge late because of losses or pyplexo. `late`: those that
    * did.
@@ -50,8 +50,8 @@ export function emptyTally(): Tally {
     withRivals: 0,
     delivered: 0,
     moves: 0,
-    legacyHeld: 0,
-    legacyMet: 0,
+    pyplexoHeld: 0,
+    pyplexoMet: 0,
     mayBeLate: 0,
     late: 0,
     perInputMost: 0,
@@ -72,8 +72,8 @@ export function addOutcome(tally: Tally, outcome: Outcome, nodeCount: number): v
   }
   tally.delivered += outcome.deliveredCount;
   tally.moves += outcome.moveCount;
-  tally.legacyHeld += outcome.legacyHeld;
-  tally.legacyMet += outcome.legacyMet;
+  tally.pyplexoHeld += outcome.pyplexoHeld;
+  tally.pyplexoMet += outcome.pyplexoMet;
   if (outcome.mayBeLate) tally.mayBeLate += 1;
   if (outcome.isLate) tally.late += 1;
   tally.perInputMost = Math.max(tally.perInputMost, outcome.perInputMost);
@@ -88,8 +88,8 @@ export function addTally(tally: Tally, other: Tally): void {
     "withRivals",
     "delivered",
     "moves",
-    "legacyHeld",
-    "legacyMet",
+    "pyplexoHeld",
+    "pyplexoMet",
     "mayBeLate",
     "late",
   ] as const) {

@@ -11,7 +11,7 @@ import type {
 } from "../../src/protocol/consensus/messages/message.ts";
 import type { AddressRecord } from "../../src/protocol/consensus/record.ts";
 
-export { legacyHeartbeat } from "../../src/protocol/consensus/legacy/legacy-interop.ts";
+export { pyplexoHeartbeat } from "../../src/protocol/consensus/pyplexo/pyplexo-interop.ts";
 
 export function ballot(proposalId: bigint, instanceId: bigint): Ballot {
   return { proposalId, instanceId };
@@ -22,7 +22,7 @@ export function record(
   address: number,
   parts: Partial<AddressRecord> = {},
 ): AddressRecord {
-  return { typeName, epoch: 0n, address, legacy: false, ...parts };
+  return { typeName, epoch: 0n, address, pyplexo: false, ...parts };
 }
 
 /** From a voter without records that listens to nothing. */

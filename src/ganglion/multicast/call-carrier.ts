@@ -58,9 +58,9 @@ export class MulticastCallCarrier implements CallCarrier {
     const isReply = role === callRoles.reply;
     const hasOthers = control.hasSubscriber(synapse.topic, peers);
     // See `MessageForms.encode`.
-    if (control.hasLegacyPeers && !isReply && !hasOthers) return;
+    if (control.hasPyplexoPeers && !isReply && !hasOthers) return;
     // Before the type has an address, its subscribers may be unknown.
-    if (!hasOthers && !control.hasLegacyPeers && synapse.hasOutgoing) return;
+    if (!hasOthers && !control.hasPyplexoPeers && synapse.hasOutgoing) return;
     const targets = peers.map((peer) => ({ peer }));
     host.offer(withCallMark(impulse, encodeCallMark(role, targets)));
   }

@@ -258,7 +258,7 @@ export class MulticastControlCarrier implements Talk {
     this.#joinIfAsked();
     if (this.#channel === undefined) return;
     control.setControlMembership(true, this.#isAskingToJoin);
-    this.#channel.setForeign(control.hasLegacyPeers);
+    this.#channel.setForeign(control.hasPyplexoPeers);
     const { controlPeersVersion } = control;
     const isDiscovering = !this.#isLoopback && (control.isDiscovering || this.#awaitsInvited);
     // Late replies are the rule on Wi-Fi, so waiting for them is worth the time.

@@ -11,7 +11,7 @@
 
 import { Impulse } from "../../core/impulse.ts";
 import { systemClock } from "../../io/clock.ts";
-import { legacyIntervalMs } from "../../protocol/consensus/membership.ts";
+import { pyplexoIntervalMs } from "../../protocol/consensus/membership.ts";
 import { callRoles, isPlainRequest } from "../../protocol/requests/call-mark.ts";
 import { TokenBucket } from "../../protocol/token-bucket.ts";
 import { UsageError } from "../../util/errors.ts";
@@ -28,7 +28,7 @@ export class MessageForms {
   readonly #compact = new CompactEncoder();
   readonly #copyBudget = new TokenBucket(copies.bytesPerSecond, copies.burstBytes);
   /** When each pyplexo node will have sent a heartbeat; undefined after that. */
-  #legacyKnownMs: number | undefined;
+  #pyplexoKnownMs: number | undefined;
 
   constructor(control: ControlPlane, messageBytesMax: number) {
     this.#control = control;
@@ -36,8 +36,8 @@ export class MessageForms {
   }
 
   /** The node has begun to receive the heartbeats of a network that may have pyplexo. */
-  expectLegacyNodes(): void {
-    this.#legacyKnownMs = systemClock.nowMs() + legacyIntervalMs;
+  expectPyplexoNodes(): void {
+    this.#pyplexoKnownMs = systemClock.nowMs() + pyplexoIntervalMs;
   }
 
   /** What to send for a message, in order; nothing if it was dropped. */
@@ -45,7 +45,7 @@ export class MessageForms {
     const { topic, topicBytes } = synapse;
     const control = this.#control;
     const bytesMax = this.#messageBytesMax;
-    const { hasLegacyPeers } = control;
+    const { hasPyplexoPeers } = control;
     // Only the compact form has the call mark, without which every responder executes a request.
     const needsMark = !isPlainRequest(impulse.call, false);
     if (control.isCompact || (needsMark && control.isAlone)) {
@@ -56,21 +56,21 @@ export class MessageForms {
       }
       if (needsMark) return this.#withOnlyMark(synapse, impulse);
     }
-    if (hasLegacyPeers && impulse.call?.[0] === callRoles.request) {
+    if (hasPyplexoPeers && impulse.call?.[0] === callRoles.request) {
       synapse.dropped("unsendable", 1, withoutMarkError(topic));
       return [];
     }
     const preface = prefaceOf(impulse, bytesMax);
-    const frames = framesOf(topicBytes, impulse, !hasLegacyPeers);
+    const frames = framesOf(topicBytes, impulse, !hasPyplexoPeers);
     return preface === undefined ? [frames] : [preface, frames];
   }
 
   /** plexo nodes recognise the copy by its id. */
   #needsCopy(impulse: Impulse): boolean {
-    if (this.#legacyKnownMs === undefined) return false;
+    if (this.#pyplexoKnownMs === undefined) return false;
     if (impulse.label === undefined || impulse.call !== undefined) return false;
     const nowMs = systemClock.nowMs();
-    if (nowMs > this.#legacyKnownMs) this.#legacyKnownMs = undefined;
+    if (nowMs > this.#pyplexoKnownMs) this.#pyplexoKnownMs = undefined;
     return this.#copyBudget.take(nowMs, impulse.bytes.length + copies.overheadBytes);
   }
 

@@ -3,7 +3,7 @@
  * accepts only ballots that are not below its last promise. With a promise, it reports the highest
  * ballot that it has accepted, and the address in that ballot.
  */
-import { type Ballot, compareBallots, isLegacyId, noBallot } from "./ballot.ts";
+import { type Ballot, compareBallots, isPyplexoId, noBallot } from "./ballot.ts";
 
 /**
  * The acceptor forgets a promise after this long without a message about its type. By then the
@@ -81,7 +81,7 @@ export class Acceptor {
   takeProposalId(typeName: string, nowMs: number): bigint {
     const state = this.#types.get(typeName) ?? this.#add(typeName, nowMs);
     state.touchedMs = nowMs;
-    state.proposalId += isLegacyId(state.proposalId + 1n) ? 2n : 1n;
+    state.proposalId += isPyplexoId(state.proposalId + 1n) ? 2n : 1n;
     state.ownProposalId = state.proposalId;
     return state.proposalId;
   }

@@ -41,7 +41,7 @@ const about = { typeName: names, epoch: epochs, ballot: ballots };
 const addressIfAny = fc.option(addresses, { nil: undefined });
 const digests = fc.oneof(fc.constant(0n), fc.bigInt(0n, 2n ** 64n - 1n));
 const records = fc.array(
-  fc.record({ typeName: names, epoch: epochs, address: addresses, legacy: fc.boolean() }),
+  fc.record({ typeName: names, epoch: epochs, address: addresses, pyplexo: fc.boolean() }),
   { maxLength: 5 },
 );
 
@@ -172,8 +172,8 @@ describe("L2: whatever arrives", () => {
           expectFewThatCanBeSent(agreement.drain());
           expect(agreement.deadlineMs).toBeGreaterThan(nowMs);
         }
-        const { records: recordCount, nodes, undecided, legacyTypes } = agreement.sizes;
-        expect([recordCount, nodes, undecided, legacyTypes].every((size) => size <= 5)).toBe(true);
+        const { records: recordCount, nodes, undecided, pyplexoTypes } = agreement.sizes;
+        expect([recordCount, nodes, undecided, pyplexoTypes].every((size) => size <= 5)).toBe(true);
       }),
       { numRuns: tries(1_000) },
     );
@@ -183,7 +183,7 @@ describe("L2: whatever arrives", () => {
     const codec = new ControlMessageCodec(new AddressSpace("239.255.0.0/16"));
     const node = AgreementUnderTest.voting();
     const last = record("dev.Tea", 77, { epoch: epochMax });
-    node.receive(assignment(2n, { records: [record("dev.Milk", 77, { legacy: true }), last] }));
+    node.receive(assignment(2n, { records: [record("dev.Milk", 77, { pyplexo: true }), last] }));
     node.pass(30_000);
     for (const output of node.outputs) {
       if (output.kind === "send") expect(codec.encode(output.message)).toBeDefined();

@@ -9,14 +9,12 @@
 import type { Machine } from "../state-machine.ts";
 import { TokenBucket } from "../token-bucket.ts";
 import { Acceptor } from "./acceptor.ts";
-import { type Ballot, isLegacyId } from "./ballot.ts";
+import { type Ballot, isPyplexoId } from "./ballot.ts";
 import { BallotResponder } from "./ballot-responder.ts";
 import { Decisions } from "./decisions.ts";
 import { Discovery } from "./discovery.ts";
 import { HeartbeatSchedule } from "./heartbeat-schedule.ts";
 import { JoinPhase } from "./join-phase.ts";
-import { LegacyAddresses } from "./legacy/legacy-addresses.ts";
-import { LegacyInterop, legacyHeartbeat } from "./legacy/legacy-interop.ts";
 import { markUnreceivable, OwnListenedTypes } from "./listened-types.ts";
 import { Membership, type Node } from "./membership.ts";
 import type {
@@ -28,6 +26,8 @@ import type {
 } from "./messages/message.ts";
 import { type AgreementOptions, withDefaults } from "./options.ts";
 import type { AgreementOutput } from "./output.ts";
+import { PyplexoAddresses } from "./pyplexo/pyplexo-addresses.ts";
+import { PyplexoInterop, pyplexoHeartbeat } from "./pyplexo/pyplexo-interop.ts";
 import type { AddressRecord } from "./record.ts";
 import { hasValidBuckets, RecordExchange } from "./record-exchange.ts";
 import { RecordTable } from "./record-table.ts";
@@ -57,8 +57,8 @@ const typesMax = 65_536;
  */
 export type AgreementState = "idle" | "joining" | "voting" | "closed";
 
-/** - `legacyTypes`: types for which pyplexo nodes hold addresses. */
-type SizeName = "records" | "nodes" | "undecided" | "attempts" | "legacyTypes";
+/** - `pyplexoTypes`: types for which pyplexo nodes hold addresses. */
+type SizeName = "records" | "nodes" | "undecided" | "attempts" | "pyplexoTypes";
 
 export class AddressAgreement implements Machine<ControlMessage, AgreementOutput> {
   readonly #instanceId: bigint;
@@ -77,8 +77,8 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
   readonly #decisions: Decisions;
   readonly #responder: BallotResponder;
   readonly #votes: VoteDispatcher;
-  readonly #held: LegacyAddresses;
-  readonly #legacy: LegacyInterop;
+  readonly #held: PyplexoAddresses;
+  readonly #pyplexo: PyplexoInterop;
   #state: AgreementState = "idle";
   #membershipVersion = 0;
   #view: readonly bigint[];
@@ -108,7 +108,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     this.#acceptor = new Acceptor(firstProposalId, trackedMax);
     this.#joinPhase = new JoinPhase(this.#membership, this.#table);
     this.#heartbeats = new HeartbeatSchedule(heartbeatIntervalMs, random);
-    this.#held = new LegacyAddresses(trackedMax);
+    this.#held = new PyplexoAddresses(trackedMax);
     // The options of all components; each component uses some of them.
     const shared = {
       instanceId,
@@ -138,16 +138,16 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     const parts = { ...shared, exchange: this.#exchange, routes: this.#routes };
     this.#decisions = new Decisions({
       ...parts,
-      offeredExcept: (typeName) => this.#legacy.rounds.offeredExcept(typeName),
+      offeredExcept: (typeName) => this.#pyplexo.rounds.offeredExcept(typeName),
       changed: (typeName, nowMs) => {
         // Senders wait until this node has shown that it has the record.
         if (this.#listened.has(typeName)) this.#heartbeats.sendSoon(nowMs);
       },
     });
-    this.#legacy = new LegacyInterop({ ...parts, decisions: this.#decisions });
-    this.#responder = new BallotResponder({ ...parts, legacy: this.#legacy });
+    this.#pyplexo = new PyplexoInterop({ ...parts, decisions: this.#decisions });
+    this.#responder = new BallotResponder({ ...parts, pyplexo: this.#pyplexo });
     const { proposer } = this.#decisions;
-    this.#votes = new VoteDispatcher({ ...shared, proposer, legacy: this.#legacy });
+    this.#votes = new VoteDispatcher({ ...shared, proposer, pyplexo: this.#pyplexo });
   }
 
   get state(): AgreementState {
@@ -197,8 +197,8 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
   }
 
   /** Whether a pyplexo node is in view. */
-  get hasLegacyNodes(): boolean {
-    return this.#membership.legacyCount > 0;
+  get hasPyplexoNodes(): boolean {
+    return this.#membership.pyplexoCount > 0;
   }
 
   /** Whether there are other nodes, and all of them read messages in the compact form. */
@@ -241,7 +241,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
       nodes: this.#membership.size,
       undecided: this.#acceptor.size,
       attempts: this.#decisions.proposer.size,
-      legacyTypes: this.#held.size,
+      pyplexoTypes: this.#held.size,
     };
   }
 
@@ -376,7 +376,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     }
     this.#acceptor.wake(nowMs);
     this.#decisions.proposer.wake(nowMs);
-    this.#legacy.wake(nowMs);
+    this.#pyplexo.wake(nowMs);
     this.#exchange.wake(nowMs);
     this.#routes.wake(nowMs);
     if (this.#heartbeats.deadlineMs <= nowMs) this.#sendHeartbeat(nowMs, false);
@@ -394,7 +394,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
       this.#discovery.deadlineMs,
       this.#acceptor.deadlineMs,
       this.#decisions.proposer.deadlineMs,
-      this.#legacy.deadlineMs,
+      this.#pyplexo.deadlineMs,
       this.#exchange.deadlineMs,
       this.#routes.deadlineMs,
       this.#heartbeats.deadlineMs,
@@ -459,7 +459,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
       this.#joinPhase.nodeAppeared(nowMs);
     }
     if (this.#state !== "voting") return;
-    if (intervalMs === 0) this.#legacy.query(this.#routes.typeNames(), nowMs);
+    if (intervalMs === 0) this.#pyplexo.query(this.#routes.typeNames(), nowMs);
     else if (!voter && digest !== this.#table.digest) this.#exchange.syncNewNode(instanceId, nowMs);
   }
 
@@ -482,29 +482,29 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
   #handlePreparation(preparation: Preparation, nowMs: number): void {
     const { typeName, ballot } = preparation;
     if (ballot.instanceId === this.#instanceId) return;
-    this.#discoverLegacyNode(ballot, nowMs);
-    this.#legacy.cancelQuery(typeName);
+    this.#discoverPyplexoNode(ballot, nowMs);
+    this.#pyplexo.cancelQuery(typeName);
     this.#decisions.proposer.rivalPrepared(typeName, ballot.instanceId, nowMs);
     this.#responder.handlePreparation(preparation, nowMs);
   }
 
   #handleProposal(proposal: Proposal, nowMs: number): void {
-    this.#discoverLegacyNode(proposal.ballot, nowMs);
+    this.#discoverPyplexoNode(proposal.ballot, nowMs);
     this.#responder.handleProposal(proposal, nowMs);
   }
 
   /** Adds a pyplexo node whose ballot arrives before its first heartbeat, which can take 30 s. */
-  #discoverLegacyNode({ proposalId, instanceId }: Ballot, nowMs: number): void {
+  #discoverPyplexoNode({ proposalId, instanceId }: Ballot, nowMs: number): void {
     const isKnown = instanceId === this.#instanceId || this.#membership.get(instanceId);
-    if (!isKnown && isLegacyId(proposalId))
-      this.#handleHeartbeat(legacyHeartbeat(instanceId), nowMs);
+    if (!isKnown && isPyplexoId(proposalId))
+      this.#handleHeartbeat(pyplexoHeartbeat(instanceId), nowMs);
   }
 
   #applyMembershipChanges(nowMs: number): void {
     if (this.#membership.version === this.#membershipVersion) return;
-    const { version, view, legacyCount } = this.#membership;
+    const { version, view, pyplexoCount } = this.#membership;
     this.#membershipVersion = version;
-    if (legacyCount === 0) this.#legacy.forget(nowMs);
+    if (pyplexoCount === 0) this.#pyplexo.forget(nowMs);
     this.#routes.viewChanged(nowMs);
     if (this.#waitsForVoters && this.#state === "voting" && this.#membership.allPeersVote) {
       this.#waitsForVoters = false;

@@ -2,9 +2,9 @@
 import type { Acceptor } from "./acceptor.ts";
 import type { AddressSpace } from "./address-space.ts";
 import { type Ballot, proposalIdMax } from "./ballot.ts";
-import type { LegacyInterop } from "./legacy/legacy-interop.ts";
 import type { Membership } from "./membership.ts";
 import type { ControlMessage, Preparation, Proposal } from "./messages/message.ts";
+import type { PyplexoInterop } from "./pyplexo/pyplexo-interop.ts";
 import type { RecordExchange } from "./record-exchange.ts";
 import type { RecordTable } from "./record-table.ts";
 import type { RefusalCounts } from "./refusal-counts.ts";
@@ -17,7 +17,7 @@ export interface BallotResponderOptions {
   readonly acceptor: Acceptor;
   readonly exchange: RecordExchange;
   readonly refusals: RefusalCounts;
-  readonly legacy: LegacyInterop;
+  readonly pyplexo: PyplexoInterop;
   /** Sends a reply, unless the rate limit is reached. */
   readonly reply: (message: ControlMessage, nowMs: number) => void;
 }
@@ -30,11 +30,11 @@ export class BallotResponder {
   }
 
   handlePreparation(preparation: Preparation, nowMs: number): void {
-    const { instanceId: voterId, membership, acceptor, legacy, reply } = this.#options;
+    const { instanceId: voterId, membership, acceptor, pyplexo, reply } = this.#options;
     const { typeName, epoch, ballot } = preparation;
     if (!this.#shouldRespond(ballot) || !this.#observe(preparation, nowMs)) return;
-    if (membership.isLegacy(ballot.instanceId)) {
-      legacy.rounds.handlePreparation(preparation, nowMs);
+    if (membership.isPyplexo(ballot.instanceId)) {
+      pyplexo.rounds.handlePreparation(preparation, nowMs);
       return;
     }
     if (this.#replyWithRecord(preparation, nowMs)) return;
@@ -58,7 +58,7 @@ export class BallotResponder {
   }
 
   handleProposal(proposal: Proposal, nowMs: number): void {
-    const { space, membership, acceptor, refusals, legacy } = this.#options;
+    const { space, membership, acceptor, refusals, pyplexo } = this.#options;
     const { typeName, epoch, ballot, address } = proposal;
     if (!this.#shouldRespond(ballot)) return;
     if (address === undefined || !space.canLease(address)) {
@@ -66,8 +66,8 @@ export class BallotResponder {
       return;
     }
     if (!this.#observe(proposal, nowMs)) return;
-    if (membership.isLegacy(ballot.instanceId)) {
-      legacy.handleProposal({ ...proposal, address }, nowMs);
+    if (membership.isPyplexo(ballot.instanceId)) {
+      pyplexo.handleProposal({ ...proposal, address }, nowMs);
       return;
     }
     if (this.#replyWithRecord(proposal, nowMs)) return;
@@ -89,7 +89,7 @@ export class BallotResponder {
 
   #shouldRespond({ instanceId }: Ballot): boolean {
     const { instanceId: own, membership } = this.#options;
-    return instanceId !== own && (membership.isElector || membership.isLegacy(instanceId));
+    return instanceId !== own && (membership.isElector || membership.isPyplexo(instanceId));
   }
 
   /**
@@ -115,7 +115,7 @@ export class BallotResponder {
   #replyWithRecord({ typeName, epoch }: Preparation | Proposal, nowMs: number): boolean {
     const { table, exchange } = this.#options;
     const record = table.get(typeName);
-    if (record === undefined || (record.epoch < epoch && !record.legacy)) return false;
+    if (record === undefined || (record.epoch < epoch && !record.pyplexo)) return false;
     exchange.reply(typeName, nowMs);
     return true;
   }

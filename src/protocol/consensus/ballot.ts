@@ -16,10 +16,10 @@ export const proposalIdMax: bigint = 2n ** 63n - 1n;
  * step of 256. plexo never uses a multiple of 256, so a ballot reveals a pyplexo proposer before
  * that node's first heartbeat arrives.
  */
-const legacyStep = 256n;
+const pyplexoStep = 256n;
 
-export function isLegacyId(proposalId: bigint): boolean {
-  return proposalId % legacyStep === 0n;
+export function isPyplexoId(proposalId: bigint): boolean {
+  return proposalId % pyplexoStep === 0n;
 }
 
 /**

@@ -60,7 +60,7 @@ export class Decisions {
       neededEpoch: (typeName) => this.neededEpoch(typeName),
       choose: (typeName) => this.choose(typeName),
       decide: (typeName, epoch, address, nowMs) => {
-        this.adopt({ typeName, epoch, address, legacy: false }, nowMs);
+        this.adopt({ typeName, epoch, address, pyplexo: false }, nowMs);
         exchange.publish(typeName, nowMs);
       },
     });

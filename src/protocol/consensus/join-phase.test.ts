@@ -4,8 +4,8 @@ import {
   assignment,
   ballot,
   heartbeat,
-  legacyHeartbeat,
   preparation,
+  pyplexoHeartbeat,
   record,
 } from "../../../test/support/consensus-messages.ts";
 
@@ -69,7 +69,7 @@ describe("R2: joining", () => {
 
   test("R2: it does not wait for records of pyplexo's nodes, which have none", () => {
     const node = starting();
-    node.receive(legacyHeartbeat(9n));
+    node.receive(pyplexoHeartbeat(9n));
     node.passTo(60);
     expect(node.core.state).toBe("voting");
   });

@@ -80,8 +80,8 @@ export class JoinPhase {
   }
 
   #computeHasAllRecords(): boolean {
-    for (const { legacy, digest } of this.#membership.nodes) {
-      if (legacy || digest === 0n || digest === this.#table.digest) continue;
+    for (const { pyplexo, digest } of this.#membership.nodes) {
+      if (pyplexo || digest === 0n || digest === this.#table.digest) continue;
       if (this.#arrived.get(digest)?.size !== bucketCount) return false;
     }
     return true;

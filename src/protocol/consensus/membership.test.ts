@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { heartbeat, legacyHeartbeat } from "../../../test/support/consensus-messages.ts";
+import { heartbeat, pyplexoHeartbeat } from "../../../test/support/consensus-messages.ts";
 import { markUnreceivable } from "./listened-types.ts";
 import { Membership } from "./membership.ts";
 
@@ -13,11 +13,11 @@ describe("R3: the view", () => {
     members.handleHeartbeat(heartbeat(9n), 0);
     members.handleHeartbeat(heartbeat(3n), 0);
     members.handleHeartbeat(heartbeat(7n, { voter: false }), 0);
-    members.handleHeartbeat(legacyHeartbeat(8n), 0);
+    members.handleHeartbeat(pyplexoHeartbeat(8n), 0);
     expect(members.voters).toEqual([3n, 9n]);
     members.becomeVoter();
     expect(members.voters).toEqual([3n, 5n, 9n]);
-    expect([members.size, members.legacyCount]).toEqual([4, 1]);
+    expect([members.size, members.pyplexoCount]).toEqual([4, 1]);
   });
 
   test("R3: of many voters, the view has the nine with the lowest ids, and twice as many answer", () => {
@@ -72,11 +72,11 @@ describe("R3: the view", () => {
 
   test("a node of pyplexo is kept for the time of its default interval", () => {
     const members = membership();
-    members.handleHeartbeat(legacyHeartbeat(2n), 0);
+    members.handleHeartbeat(pyplexoHeartbeat(2n), 0);
     members.wake(104_999);
-    expect(members.legacyCount).toBe(1);
+    expect(members.pyplexoCount).toBe(1);
     members.wake(105_000);
-    expect(members.legacyCount).toBe(0);
+    expect(members.pyplexoCount).toBe(0);
   });
 });
 
@@ -123,7 +123,7 @@ test("the compact form is for networks where all others read it", () => {
     heartbeat(2n, { compact: false }),
     heartbeat(2n, { leaving: true }),
     heartbeat(3n, { compact: true }),
-    legacyHeartbeat(4n),
+    pyplexoHeartbeat(4n),
   ];
   for (const other of others) {
     members.handleHeartbeat(other, 0);

@@ -23,12 +23,12 @@ const tombstoneMs = 60_000;
 const intervalBoundsMs = { min: 10, max: 3_600_000 } as const;
 
 /** pyplexo does not announce its interval. This is its default. */
-export const legacyIntervalMs = 30_000;
+export const pyplexoIntervalMs = 30_000;
 
 export interface Node {
   readonly instanceId: bigint;
   /** True for a pyplexo node, whose heartbeat contains only its instance id. */
-  readonly legacy: boolean;
+  readonly pyplexo: boolean;
   readonly listened: PeerListenedTypes;
   voter: boolean;
   /** Whether the node reads messages in the compact form. */
@@ -74,7 +74,7 @@ export class Membership {
   #listeningVersion = 0;
   readonly #voters: bigint[] = [];
   #view: readonly bigint[] = [];
-  #legacyCount = 0;
+  #pyplexoCount = 0;
   #compactCount = 0;
   #controlGroupVersion = 0;
   #viewDigest: bigint;
@@ -115,7 +115,7 @@ export class Membership {
 
   /** Whether all other nodes vote, apart from those of pyplexo. */
   get allPeersVote(): boolean {
-    for (const { legacy, voter } of this.#nodes.values()) if (!legacy && !voter) return false;
+    for (const { pyplexo, voter } of this.#nodes.values()) if (!pyplexo && !voter) return false;
     return true;
   }
 
@@ -189,8 +189,8 @@ export class Membership {
     }
   }
 
-  get legacyCount(): number {
-    return this.#legacyCount;
+  get pyplexoCount(): number {
+    return this.#pyplexoCount;
   }
 
   /** Whether there are other nodes, and all of them read messages in the compact form. */
@@ -214,8 +214,8 @@ export class Membership {
     return this.#nodes.get(instanceId);
   }
 
-  isLegacy(instanceId: bigint): boolean {
-    return this.#nodes.get(instanceId)?.legacy === true;
+  isPyplexo(instanceId: bigint): boolean {
+    return this.#nodes.get(instanceId)?.pyplexo === true;
   }
 
   /** Makes this node a voter. */
@@ -235,7 +235,7 @@ export class Membership {
     const known = this.#nodes.get(instanceId);
     const node = known ?? this.#add(heartbeat, nowMs);
     if (node === undefined) return "refused";
-    if (!node.legacy) this.#update(node, heartbeat);
+    if (!node.pyplexo) this.#update(node, heartbeat);
     node.expiresMs = nowMs + node.intervalMs * intervalsMax;
     this.#expiryMs = Math.min(this.#expiryMs, node.expiresMs);
     return known === undefined ? "new" : "known";
@@ -255,7 +255,7 @@ export class Membership {
     if (this.#nodes.size >= this.#nodesMax) return undefined;
     const node: Node = {
       instanceId,
-      legacy: intervalMs === 0,
+      pyplexo: intervalMs === 0,
       listened: new PeerListenedTypes(this.#typeIndex),
       voter: false,
       compact: false,
@@ -264,7 +264,7 @@ export class Membership {
       watches: false,
       probes: false,
       declines: false,
-      intervalMs: legacyIntervalMs,
+      intervalMs: pyplexoIntervalMs,
       digest: 0n,
       lastHeartbeat: 0,
       sharedVersion: 0,
@@ -272,7 +272,7 @@ export class Membership {
     };
     this.#nodes.set(instanceId, node);
     this.#version += 1;
-    if (node.legacy) this.#legacyCount += 1;
+    if (node.pyplexo) this.#pyplexoCount += 1;
     else this.#viewDigest ^= instanceId;
     return node;
   }
@@ -304,7 +304,7 @@ export class Membership {
     if (node === undefined) return false;
     this.#nodes.delete(instanceId);
     node.listened.forget();
-    if (node.legacy) this.#legacyCount -= 1;
+    if (node.pyplexo) this.#pyplexoCount -= 1;
     else this.#viewDigest ^= instanceId;
     if (node.compact) this.#compactCount -= 1;
     if (node.talks) this.#controlGroupVersion += 1;

@@ -73,10 +73,10 @@ export interface IncidentOutput {
  *   time.
  * - `addresses-exhausted`: a type needs an address and all are taken.
  * - `proposals-exhausted`: there is no higher proposal id for a type.
- * - `legacy-split`: pyplexo nodes hold different addresses for one type.
+ * - `pyplexo-split`: pyplexo nodes hold different addresses for one type.
  */
 export type AgreementIncidentReason =
   | "one-way"
   | "addresses-exhausted"
   | "proposals-exhausted"
-  | "legacy-split";
+  | "pyplexo-split";

@@ -5,9 +5,9 @@ import {
   assignment,
   ballot,
   heartbeat,
-  legacyHeartbeat,
   preparation,
   promise,
+  pyplexoHeartbeat,
   record,
   rejection,
 } from "../../../test/support/consensus-messages.ts";
@@ -155,13 +155,13 @@ describe("R6, R9: decisions in the meantime", () => {
     node.use(type);
     // Others that hold an address already cannot give way, whatever the hash of their names.
     node.receive(
-      assignment(2n, { records: [record(type, 77), record("dev.Old", 77, { legacy: true })] }),
+      assignment(2n, { records: [record(type, 77), record("dev.Old", 77, { pyplexo: true })] }),
     );
     node.pass(100);
     expect(lastPreparation(node).epoch).toBe(1n);
     node.receive(
       assignment(2n, {
-        records: [record("dev.Elder", 78, { legacy: true }), record(type, 78, { epoch: 1n })],
+        records: [record("dev.Elder", 78, { pyplexo: true }), record(type, 78, { epoch: 1n })],
       }),
     );
     node.pass(100);
@@ -176,7 +176,7 @@ describe("rivals", () => {
     for (let id = 1n; id <= 30n; id += 1n) node.receive(heartbeat(id));
     node.use(type);
     node.receive(
-      assignment(2n, { records: [record(type, 77), record("dev.Old", 77, { legacy: true })] }),
+      assignment(2n, { records: [record(type, 77), record("dev.Old", 77, { pyplexo: true })] }),
     );
     return node;
   }
@@ -190,7 +190,7 @@ describe("rivals", () => {
       node.receive(...others);
       node.use(type);
       node.receive(
-        assignment(3n, { records: [record(type, 77), record("dev.Old", 77, { legacy: true })] }),
+        assignment(3n, { records: [record(type, 77), record("dev.Old", 77, { pyplexo: true })] }),
       );
       const startMs = node.nowMs;
       const hasBegun = (): boolean => node.sent("preparation").some(({ epoch }) => epoch === 1n);
@@ -282,7 +282,7 @@ describe("R7: the address that is proposed", () => {
 
   test("R7: a ballot waits for the answer of a pyplexo node, but at most 100 ms", () => {
     const node = AgreementUnderTest.voting();
-    node.receive(heartbeat(2n), legacyHeartbeat(9n));
+    node.receive(heartbeat(2n), pyplexoHeartbeat(9n));
     node.pass(50);
     node.use(type);
     const beganMs = node.nowMs;
@@ -295,7 +295,7 @@ describe("R7: the address that is proposed", () => {
 
   test("R7: this wait does not start again after a refused ballot", () => {
     const node = AgreementUnderTest.voting();
-    node.receive(heartbeat(2n), legacyHeartbeat(9n));
+    node.receive(heartbeat(2n), pyplexoHeartbeat(9n));
     node.pass(50);
     node.use(type);
     const beganMs = node.nowMs;
@@ -313,7 +313,7 @@ describe("R7: the address that is proposed", () => {
 
   test("R7: this wait ends when each node of pyplexo has answered", () => {
     const node = AgreementUnderTest.voting();
-    node.receive(heartbeat(2n), legacyHeartbeat(8n), legacyHeartbeat(9n));
+    node.receive(heartbeat(2n), pyplexoHeartbeat(8n), pyplexoHeartbeat(9n));
     node.pass(50);
     node.use(type);
     const prepared = lastPreparation(node);

@@ -14,10 +14,10 @@ import { compareBallots, proposalIdMax } from "./ballot.ts";
 import { BallotQueue } from "./ballot-queue.ts";
 import { BallotRun } from "./ballot-run.ts";
 import { DeferralCounts } from "./deferral-counts.ts";
-import { legacyHintMs } from "./legacy/legacy-rounds.ts";
 import type { Membership } from "./membership.ts";
 import type { Approval, ControlMessage, PromiseMessage, Rejection } from "./messages/message.ts";
 import type { AgreementIncidentReason, AgreementOutput, BallotOutput } from "./output.ts";
+import { pyplexoHintMs } from "./pyplexo/pyplexo-rounds.ts";
 import { RttEstimator } from "./rtt-estimator.ts";
 
 /** The maximum number of types with a ballot at the same time. Further types are queued. */
@@ -286,7 +286,7 @@ export class Proposer {
     const ballot = { proposalId, instanceId };
     const run = new BallotRun(epoch, ballot, this.#view);
     attempt.run = run;
-    attempt.hintsUntilMs = Math.min(attempt.hintsUntilMs, nowMs + legacyHintMs);
+    attempt.hintsUntilMs = Math.min(attempt.hintsUntilMs, nowMs + pyplexoHintMs);
     attempt.sendCount = 0;
     attempt.firstSentMs = nowMs;
     this.#report(run, typeName, "prepared");
@@ -316,7 +316,7 @@ export class Proposer {
   /** Whether a pyplexo node may still report an address that it holds. */
   #mayGetHints(attempt: Attempt, { hintCount }: BallotRun, nowMs: number): boolean {
     const isOver = nowMs >= attempt.hintsUntilMs;
-    if (isOver || hintCount >= this.#options.membership.legacyCount) return false;
+    if (isOver || hintCount >= this.#options.membership.pyplexoCount) return false;
     attempt.dueMs = Math.min(attempt.dueMs, attempt.hintsUntilMs);
     return true;
   }

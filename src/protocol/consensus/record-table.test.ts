@@ -16,7 +16,7 @@ const records: fc.Arbitrary<AddressRecord[]> = fc.array(
     typeName: fc.constantFrom(...typeNames),
     epoch: fc.bigInt({ min: 0n, max: 2n }),
     address: fc.integer({ min: 32, max: 40 }),
-    legacy: fc.boolean(),
+    pyplexo: fc.boolean(),
   }),
   { maxLength: 30 },
 );
@@ -84,9 +84,9 @@ describe("R8: merging is a join", () => {
     const unranked = Array.from({ length: 32 }, (_, index) => 32 + index).filter(
       (address) => !wide.includes(address),
     );
-    const legacy = record(typeName, late, { legacy: true });
+    const pyplexo = record(typeName, late, { pyplexo: true });
     const later = record(typeName, late, { epoch: 1n });
-    expect(winner(legacy, later)).toEqual(legacy);
+    expect(winner(pyplexo, later)).toEqual(pyplexo);
     expect(winner(record(typeName, early), later)).toEqual(later);
     expect(winner(record(typeName, late), record(typeName, early))?.address).toBe(early);
     const [low = 0, high = 0] = unranked;
@@ -119,7 +119,7 @@ describe("R8: digests", () => {
       record("dev.Tea", 33),
       record("dev.Tea", 34),
       record("dev.Tea", 33, { epoch: 1n }),
-      record("dev.Tea", 33, { legacy: true }),
+      record("dev.Tea", 33, { pyplexo: true }),
       record("dev.Milk", 33),
     ];
     expect(new Set(variants.map((one) => tableOf([one]).digest)).size).toBe(variants.length);
@@ -139,9 +139,9 @@ describe("R9: the holder of an address", () => {
         const table = tableOf(all);
         const again = tableOf(contents(table).reverse());
         const stay = new Map<number, string[]>();
-        for (const { typeName, address, legacy } of table.records()) {
+        for (const { typeName, address, pyplexo } of table.records()) {
           expect(again.isDisplaced(typeName)).toBe(table.isDisplaced(typeName));
-          if (legacy) expect(table.isDisplaced(typeName)).toBe(false);
+          if (pyplexo) expect(table.isDisplaced(typeName)).toBe(false);
           if (table.isDisplaced(typeName)) continue;
           stay.set(address, [...(stay.get(address) ?? []), typeName]);
           expect(table.isFree(address)).toBe(false);
@@ -150,7 +150,7 @@ describe("R9: the holder of an address", () => {
           const there = stay.get(address) ?? [];
           expect(there.length).toBeGreaterThan(0);
           if (there.length > 1) {
-            for (const typeName of there) expect(table.get(typeName)?.legacy).toBe(true);
+            for (const typeName of there) expect(table.get(typeName)?.pyplexo).toBe(true);
           }
         }
       }),

@@ -153,12 +153,12 @@ export class RecordTable {
 
   /**
    * Whether another type has a better claim to the address of `typeName`. That is the type with the
-   * lower probe index or, if these are equal, the one whose name comes first in byte order. A legacy
+   * lower probe index or, if these are equal, the one whose name comes first in byte order. A pyplexo
    * holder, which cannot move, always has the best claim.
    */
   isDisplaced(typeName: string): boolean {
     const own = this.#entries.get(typeName);
-    if (own === undefined || own.record.legacy) return false;
+    if (own === undefined || own.record.pyplexo) return false;
     return this.#claims.get(own.record.address)?.holder !== own;
   }
 
@@ -212,13 +212,13 @@ export function bucketOf(typeName: string): number {
 
 /**
  * Compares two records of a type. The greater record is, in order of precedence, the one with a
- * legacy holder, the higher epoch, the lower probe index, or the lower address.
+ * pyplexo holder, the higher epoch, the lower probe index, or the lower address.
  */
 function compareEntries(
   left: Pick<Entry, "record" | "probeIndex">,
   right: Pick<Entry, "record" | "probeIndex">,
 ): number {
-  if (left.record.legacy !== right.record.legacy) return left.record.legacy ? 1 : -1;
+  if (left.record.pyplexo !== right.record.pyplexo) return left.record.pyplexo ? 1 : -1;
   if (left.record.epoch !== right.record.epoch) {
     return left.record.epoch > right.record.epoch ? 1 : -1;
   }
@@ -227,7 +227,7 @@ function compareEntries(
 }
 
 function hasBetterClaim(left: Entry, right: Entry): boolean {
-  if (left.record.legacy !== right.record.legacy) return left.record.legacy;
+  if (left.record.pyplexo !== right.record.pyplexo) return left.record.pyplexo;
   if (left.probeIndex !== right.probeIndex) return left.probeIndex < right.probeIndex;
   for (let index = 0; index < left.name.length; index += 1) {
     const difference = (left.name[index] ?? 0) - (right.name[index] ?? -1);
@@ -237,7 +237,7 @@ function hasBetterClaim(left: Entry, right: Entry): boolean {
 }
 
 /**
- * The bytes for the digest of a record: the name in UTF-8, a 0, epoch (8 bytes), address (4), legacy
+ * The bytes for the digest of a record: the name in UTF-8, a 0, epoch (8 bytes), address (4), pyplexo
  * (1).
  */
 function hashedBytes(name: Uint8Array, record: AddressRecord): Uint8Array {
@@ -246,6 +246,6 @@ function hashedBytes(name: Uint8Array, record: AddressRecord): Uint8Array {
   const view = new DataView(bytes.buffer, name.length + 1);
   view.setBigUint64(0, record.epoch);
   view.setUint32(8, record.address);
-  view.setUint8(12, record.legacy ? 1 : 0);
+  view.setUint8(12, record.pyplexo ? 1 : 0);
   return bytes;
 }

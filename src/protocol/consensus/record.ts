@@ -6,7 +6,7 @@ export interface AddressRecord {
   /** The offset from the first address of the network. */
   readonly address: number;
   /** True if a pyplexo node holds this address. It cannot be replaced. */
-  readonly legacy: boolean;
+  readonly pyplexo: boolean;
 }
 
 /**
@@ -18,6 +18,6 @@ export const epochMax: bigint = 2n ** 63n - 1n;
 /** Whether two records of one type are equal. */
 export function isSameRecord(left: AddressRecord, right: AddressRecord): boolean {
   return (
-    left.address === right.address && left.epoch === right.epoch && left.legacy === right.legacy
+    left.address === right.address && left.epoch === right.epoch && left.pyplexo === right.pyplexo
   );
 }

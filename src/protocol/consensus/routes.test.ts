@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { heartbeat, legacyHeartbeat, record } from "../../../test/support/consensus-messages.ts";
+import { heartbeat, pyplexoHeartbeat, record } from "../../../test/support/consensus-messages.ts";
 import { AddressSpace } from "./address-space.ts";
 import { OwnListenedTypes } from "./listened-types.ts";
 import { Membership } from "./membership.ts";
@@ -120,7 +120,7 @@ describe("R10: the first address", () => {
 
   test("it waits half a second for listeners that show nothing, and never for nodes of pyplexo", () => {
     const world = new World();
-    world.hear(legacyHeartbeat(9n));
+    world.hear(pyplexoHeartbeat(9n));
     world.hear(listener(2n, type));
     world.routes.use(type, sends, 0);
     world.decide(77, 0n);
@@ -189,7 +189,7 @@ describe("R10: a move", () => {
   test("R10: it does not wait for nodes that have gone, nor for those of pyplexo", () => {
     const world = new World();
     world.hear(listener(2n, type));
-    world.hear(legacyHeartbeat(9n));
+    world.hear(pyplexoHeartbeat(9n));
     world.routes.use(type, sends, 0);
     world.begin(77);
     world.decide(78, 1n);

@@ -219,7 +219,7 @@ export class Routes {
   #canBegin({ typeName, targetMs }: Route, nowMs: number): boolean {
     if (nowMs >= targetMs + beginMsMax) return true;
     for (const node of this.#options.membership.listenersTo(typeName)) {
-      if (!node.legacy && !this.#hasAcknowledged(node, typeName)) return false;
+      if (!node.pyplexo && !this.#hasAcknowledged(node, typeName)) return false;
     }
     return true;
   }
@@ -246,7 +246,7 @@ export class Routes {
    */
   #isAcknowledgedByAll({ typeName }: Route): boolean {
     for (const node of this.#options.membership.nodes) {
-      if (!node.legacy && !this.#hasAcknowledged(node, typeName)) return false;
+      if (!node.pyplexo && !this.#hasAcknowledged(node, typeName)) return false;
     }
     return true;
   }

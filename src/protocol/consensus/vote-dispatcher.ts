@@ -1,13 +1,13 @@
 /**
  * Dispatches incoming promises, rejections and approvals: to the proposer for ballots of this node,
- * and to the legacy code for ballots of pyplexo nodes.
+ * and to the pyplexo code for ballots of pyplexo nodes.
  */
 import type { Acceptor } from "./acceptor.ts";
 import type { AddressSpace } from "./address-space.ts";
 import { proposalIdMax } from "./ballot.ts";
-import type { LegacyInterop } from "./legacy/legacy-interop.ts";
 import type { Approval, PromiseMessage, Rejection } from "./messages/message.ts";
 import type { Proposer } from "./proposer.ts";
+import type { PyplexoInterop } from "./pyplexo/pyplexo-interop.ts";
 import type { RefusalCounts } from "./refusal-counts.ts";
 
 interface VoteDispatcherOptions {
@@ -16,7 +16,7 @@ interface VoteDispatcherOptions {
   readonly acceptor: Acceptor;
   readonly refusals: RefusalCounts;
   readonly proposer: Proposer;
-  readonly legacy: LegacyInterop;
+  readonly pyplexo: PyplexoInterop;
 }
 
 export class VoteDispatcher {
@@ -27,7 +27,7 @@ export class VoteDispatcher {
   }
 
   handlePromise(promise: PromiseMessage, nowMs: number): void {
-    const { instanceId, space, refusals, legacy, proposer } = this.#options;
+    const { instanceId, space, refusals, pyplexo, proposer } = this.#options;
     const { voterId, address, misdirected } = promise;
     if (voterId === instanceId) return;
     if (address !== undefined && !space.canLease(address)) {
@@ -37,10 +37,10 @@ export class VoteDispatcher {
     if (voterId !== 0n) {
       proposer.handlePromise(promise, nowMs);
     } else if (misdirected) {
-      legacy.handlePromise(promise, nowMs);
+      pyplexo.handlePromise(promise, nowMs);
       proposer.handleHint(promise, nowMs);
     } else {
-      legacy.rounds.handleOtherResponse(promise);
+      pyplexo.rounds.handleOtherResponse(promise);
     }
   }
 
@@ -54,11 +54,11 @@ export class VoteDispatcher {
   }
 
   handleApproval(approval: Approval, nowMs: number): void {
-    const { instanceId, legacy, proposer } = this.#options;
+    const { instanceId, pyplexo, proposer } = this.#options;
     if (approval.voterId === instanceId) return;
     // A pyplexo node that mistakes a promise for a proposal sends an approval without an address.
     if (approval.voterId === 0n || approval.address === undefined) return;
-    legacy.rounds.handleOtherResponse(approval);
+    pyplexo.rounds.handleOtherResponse(approval);
     proposer.handleApproval(approval, nowMs);
   }
 }

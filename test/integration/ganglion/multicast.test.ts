@@ -175,9 +175,9 @@ describe("the view of the network", () => {
     await other.adapt(Count);
     await until("both have the address", () => one.assignments.length === 1);
     expect(one.assignments).toEqual(other.assignments);
-    expect(one.assignments[0]).toMatchObject({ topic: Count.name, epoch: 0n, legacy: false });
+    expect(one.assignments[0]).toMatchObject({ topic: Count.name, epoch: 0n, pyplexo: false });
     expect(one.assignments[0]?.address).toMatch(/^239\.255\.\d+\.\d+$/);
-    expect(one.peers[0]).toMatchObject({ legacy: false, voter: true, heartbeatIntervalMs: 1_000 });
+    expect(one.peers[0]).toMatchObject({ pyplexo: false, voter: true, heartbeatIntervalMs: 1_000 });
     expect(changes).toBeGreaterThan(0);
     stopWatching();
     changes = 0;

@@ -60,7 +60,7 @@ export function nodeHeapBytes(nodeCount: number, typeCount: number): number {
       digest: 0n,
       firstBucket: 0,
       bucketCount: 0,
-      records: [{ typeName: nameOf(type), epoch: 0n, address, legacy: false }],
+      records: [{ typeName: nameOf(type), epoch: 0n, address, pyplexo: false }],
       bucketDigests: [],
     });
   }

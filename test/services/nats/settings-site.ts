@@ -13,14 +13,11 @@ import { startServe } from "../../support/console/running-serve.ts";
 import { Relay } from "../../support/relay.ts";
 import { startServer } from "./server.ts";
 
-export const today = { ...plexo, jsonCodec };
-
-export function targetIn(library: typeof today, durable = true) {
-  const namespace = new library.Namespace("dev.brewery");
-  return new library.Neuron("Target", namespace, library.jsonCodec(), { keep: "tank", durable });
+export function targetType(durable = true) {
+  return new plexo.Neuron("Target", "dev.brewery", jsonCodec(), { keep: "tank", durable });
 }
 
-export const Target = targetIn(today);
+export const Target = targetType();
 export const topic = Target.name;
 export const patiently = { timeoutMs: 100_000 };
 
@@ -46,7 +43,7 @@ export async function startProgram(url: string, { transport = {}, store = "" } =
   plexus.on("incident", ({ message }) => incidents.push(message));
   // It rejects after a deletion that NATS has denied.
   onTestFinished(() => plexus.close().catch(() => {}));
-  return { plexus, incidents, type: targetIn(today) };
+  return { plexus, incidents, type: targetType() };
 }
 
 export function pageOf(url: string, options = {}) {

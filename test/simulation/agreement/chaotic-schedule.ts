@@ -18,9 +18,9 @@ export function chaos(seed: number, random: Random): Schedule {
     : 1 + random.below(random.pick([1, 2, 4, 8]));
   const typeNames = typeNamesFor(random, typeCount);
   const plan = common(seed, "chaos", random, nodeCount, intervalMs);
-  const legacyCount = random.chance(0.06) ? Math.min(1 + random.below(2), nodeCount - 1) : 0;
+  const pyplexoCount = random.chance(0.06) ? Math.min(1 + random.below(2), nodeCount - 1) : 0;
   const nodes = plan.nodes.map((node, index) =>
-    index < legacyCount ? legacy(node, random) : node,
+    index < pyplexoCount ? pyplexo(node, random) : node,
   );
   const plot = random.fraction();
   const isSplit = nodeCount > 1 && plot < 0.4;
@@ -35,7 +35,7 @@ export function chaos(seed: number, random: Random): Schedule {
           ...trouble(random, nodeCount, typeNames, intervalMs),
         ];
   const lastMs = happenings.reduce((latest, { atMs }) => Math.max(latest, atMs), 0);
-  const hasData = legacyCount === 0 && !hasManyTypes && random.chance(isSplit ? 0.7 : 0.1);
+  const hasData = pyplexoCount === 0 && !hasManyTypes && random.chance(isSplit ? 0.7 : 0.1);
   return {
     ...plan,
     nodes,
@@ -68,6 +68,6 @@ function networkFor(
   return { network, addressesMax: Math.max(2, typeCount + random.below(4)) };
 }
 
-function legacy(node: NodePlan, random: Random): NodePlan {
-  return { ...node, kind: "legacy", intervalMs: random.pick([1_000, 2_000, 4_000]) };
+function pyplexo(node: NodePlan, random: Random): NodePlan {
+  return { ...node, kind: "pyplexo", intervalMs: random.pick([1_000, 2_000, 4_000]) };
 }

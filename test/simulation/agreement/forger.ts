@@ -56,7 +56,7 @@ export function forgedMessage(random: Random, space: AddressSpace): ControlMessa
     case 5:
       return { kind: "approval", typeName, epoch, ballot, address, voterId };
     default: {
-      const record = { typeName, epoch, address: address ?? 0, legacy: random.chance(0.1) };
+      const record = { typeName, epoch, address: address ?? 0, pyplexo: random.chance(0.1) };
       const bucketDigests = random.chance(0.2) ? Array.from({ length: 256 }, () => voterId) : [];
       return {
         kind: "assignment",

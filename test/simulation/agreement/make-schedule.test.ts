@@ -41,7 +41,7 @@ test("every fault and every happening occurs", () => {
   expect(Math.max(...faults.map(({ loss }) => loss))).toBeGreaterThan(0.45);
   expect(Math.max(...faults.map(({ loss }) => loss))).toBeLessThanOrEqual(0.5);
   expect(Math.max(...faults.map(({ strays }) => strays))).toBeGreaterThan(0);
-  expect(chaos.some(({ nodes }) => nodes.some(({ kind }) => kind === "legacy"))).toBe(true);
+  expect(chaos.some(({ nodes }) => nodes.some(({ kind }) => kind === "pyplexo"))).toBe(true);
   expect(chaos.some(({ dataTypes }) => dataTypes.length > 0)).toBe(true);
 });
 

@@ -32,7 +32,7 @@ export interface Schedule {
 }
 
 export interface NodePlan {
-  readonly kind: "agreement" | "legacy";
+  readonly kind: "agreement" | "pyplexo";
   readonly intervalMs: number;
   readonly clockOffsetMs: number;
   readonly hearsItself: boolean;

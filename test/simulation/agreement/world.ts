@@ -9,8 +9,8 @@ import { Violation } from "./checkers/checker.ts";
 import { convergenceMsMax, convergenceName, convergenceProblem } from "./checkers/convergence.ts";
 import { DataPlane } from "./data-plane.ts";
 import { forgedIntervalMsMax, forgedMessage } from "./forger.ts";
-import { type LegacyMeetings, legacyMeetings } from "./legacy-meetings.ts";
-import { LegacyNode } from "./legacy-node.ts";
+import { type PyplexoMeetings, pyplexoMeetings } from "./pyplexo-meetings.ts";
+import { PyplexoNode } from "./pyplexo-node.ts";
 import type { Happening, Schedule } from "./schedule.ts";
 import { describeEvent, describeOutput } from "./trace.ts";
 import { type Seen, Watch } from "./watch.ts";
@@ -25,7 +25,7 @@ const dataRestMs = 3_500;
 const epochMs = 1_800_000_000_000;
 
 /** The result of a run without a violation. */
-export interface Outcome extends Seen, LegacyMeetings {
+export interface Outcome extends Seen, PyplexoMeetings {
   readonly deliveredCount: number;
   /** True if the nodes did not converge in time, but later. */
   readonly isLate: boolean;
@@ -41,7 +41,7 @@ export class World {
   readonly #hosts: AgreementHost[] = [];
   /** The host of each node in the network, by index. */
   readonly #hostAt: (AgreementHost | undefined)[] = [];
-  readonly #legacyAt: (LegacyNode | undefined)[] = [];
+  readonly #pyplexoAt: (PyplexoNode | undefined)[] = [];
   readonly #forger: Place | undefined;
   readonly #data: DataPlane | undefined;
   readonly #trace: ((line: string) => void) | undefined;
@@ -119,18 +119,18 @@ export class World {
   }
 
   get #mayBeLate(): boolean {
-    return this.#schedule.quietFaults.loss > 0 || this.#legacyNodes.length > 0;
+    return this.#schedule.quietFaults.loss > 0 || this.#pyplexoNodes.length > 0;
   }
 
-  get #legacyNodes(): LegacyNode[] {
-    return this.#legacyAt.flatMap((node) => node ?? []);
+  get #pyplexoNodes(): PyplexoNode[] {
+    return this.#pyplexoAt.flatMap((node) => node ?? []);
   }
 
   #outcome(isLate: boolean): Outcome {
     const { seen } = this.#watch;
     return {
       ...seen,
-      ...legacyMeetings(this.#hosts, this.#legacyNodes),
+      ...pyplexoMeetings(this.#hosts, this.#pyplexoNodes),
       checkedCounts: { ...seen.checkedCounts, [convergenceName]: 1 },
       deliveredCount: this.#network.deliveredCount,
       isLate,
@@ -140,9 +140,9 @@ export class World {
 
   #addNode(plan: Schedule["nodes"][number]): void {
     const { clockOffsetMs, hearsItself, kind } = plan;
-    const name = `${kind === "legacy" ? "legacy" : "node"} ${this.#network.nodes.length}`;
+    const name = `${kind === "pyplexo" ? "pyplexo" : "node"} ${this.#network.nodes.length}`;
     const place = this.#network.addNode({ name, clockOffsetMs, hearsItself });
-    if (kind === "legacy") return;
+    if (kind === "pyplexo") return;
     const host = new AgreementHost({
       plan,
       place,
@@ -216,7 +216,7 @@ export class World {
   #letNode(happening: Extract<Happening, { readonly node: number }>): void {
     const host = this.#hostAt[happening.node];
     if (host === undefined) {
-      this.#letLegacy(happening);
+      this.#letPyplexo(happening);
       return;
     }
     const { nowMs } = this.#network;
@@ -247,23 +247,23 @@ export class World {
     }
   }
 
-  #letLegacy(happening: Extract<Happening, { readonly node: number }>): void {
+  #letPyplexo(happening: Extract<Happening, { readonly node: number }>): void {
     const place = this.#place(happening.node);
-    const node = this.#legacyAt[place.index];
-    if (happening.kind === "start") this.#startLegacy(place);
+    const node = this.#pyplexoAt[place.index];
+    if (happening.kind === "start") this.#startPyplexo(place);
     else if (happening.kind === "use") {
       if (node !== undefined) place.act((nowMs) => node.adapt(happening.typeName, nowMs));
     } else if (happening.kind === "isolate") {
       this.#isolate(place);
     } else if (happening.kind !== "release") {
-      this.#legacyAt[place.index] = undefined;
+      this.#pyplexoAt[place.index] = undefined;
       place.crash();
     }
   }
 
-  #startLegacy(place: Place): void {
+  #startPyplexo(place: Place): void {
     const { intervalMs = 1_000, clockOffsetMs = 0 } = this.#schedule.nodes[place.index] ?? {};
-    const node = new LegacyNode(
+    const node = new PyplexoNode(
       {
         instanceId: this.#random.uint64() | 1n,
         space: this.#space,
@@ -275,7 +275,7 @@ export class World {
       },
       place.nowMs,
     );
-    this.#legacyAt[place.index] = node;
+    this.#pyplexoAt[place.index] = node;
     place.start(node);
   }
 

@@ -80,7 +80,12 @@ export const controlMessages: fc.Arbitrary<ControlMessage> = fc.oneof(
       digest: uint64s,
       buckets,
       records: fc.array(
-        fc.record({ typeName: typeNames, epoch: epochs, address: addresses, legacy: fc.boolean() }),
+        fc.record({
+          typeName: typeNames,
+          epoch: epochs,
+          address: addresses,
+          pyplexo: fc.boolean(),
+        }),
         { maxLength: 4 },
       ),
       bucketDigests: fc.oneof(

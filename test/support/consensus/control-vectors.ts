@@ -163,7 +163,7 @@ function assignmentOf(fields: Fields, space: AddressSpace): ControlMessage {
       typeName: textOf(record, "typeName"),
       epoch: integerOf(record, "epoch"),
       address: addressOf(record, space) ?? Number.NaN,
-      legacy: integerOf(record, "flags") === 1n,
+      pyplexo: integerOf(record, "flags") === 1n,
     })),
     bucketDigests: textsOf(fields, "bucketDigests").map(BigInt),
   };

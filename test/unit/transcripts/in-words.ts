@@ -94,9 +94,9 @@ export class Words {
     return `${extent}: ${what} (digest ${this.#digest(digest)})`;
   }
 
-  #record({ typeName, epoch, address, legacy }: AddressRecord): string {
+  #record({ typeName, epoch, address, pyplexo }: AddressRecord): string {
     const text = `${this.#type({ typeName, epoch })} on ${this.#address(address)}`;
-    return legacy ? `${text}, held by pyplexo` : text;
+    return pyplexo ? `${text}, held by pyplexo` : text;
   }
 
   #type({ typeName, epoch }: Pick<AddressRecord, "typeName" | "epoch">): string {

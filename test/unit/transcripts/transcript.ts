@@ -21,10 +21,10 @@ import type {
 import { parseIp } from "../../../src/protocol/ip.ts";
 import {
   ballot,
-  legacyHeartbeat,
   preparation,
   promise,
   proposal,
+  pyplexoHeartbeat,
 } from "../../support/consensus-messages.ts";
 import { Words } from "./in-words.ts";
 
@@ -194,7 +194,7 @@ class Stage {
   }
 
   #spoken(name: string, [kind = "", typeName = "", ...rest]: readonly string[]): ControlMessage {
-    if (kind === "heartbeat") return legacyHeartbeat(idOf(name));
+    if (kind === "heartbeat") return pyplexoHeartbeat(idOf(name));
     if (kind === "promise") {
       const [proposer = "", proposalId = "", address = ""] = rest;
       return promise(preparation(typeName, ballot(BigInt(proposalId), idOf(proposer))), 0n, {

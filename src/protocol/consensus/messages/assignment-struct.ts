@@ -19,7 +19,7 @@ import { checkCount, checkDigestCount, controlLimits } from "./message-rules.ts"
 const pointers = { records: 0, bucketDigests: 1 } as const;
 const recordPointers = { typeName: 0, multicastIp: 1 } as const;
 const recordSize = { dataWordCount: 2, pointerCount: 2 } as const;
-const legacyBit = 1n;
+const pyplexoBit = 1n;
 
 export function readAssignment(
   root: CapnpStruct,
@@ -45,9 +45,9 @@ export function writeAssignment(assignment: Assignment, space: AddressSpace): Ca
     const structs = writer.root.structs(pointers.records, records.length, recordSize);
     for (const [index, struct] of structs.entries()) {
       // "as": there is one struct for each record.
-      const { typeName, epoch, address, legacy } = records[index] as AddressRecord;
+      const { typeName, epoch, address, pyplexo } = records[index] as AddressRecord;
       struct.uint64(0, epoch);
-      struct.uint64(1, legacy ? legacyBit : 0n);
+      struct.uint64(1, pyplexo ? pyplexoBit : 0n);
       struct.text(recordPointers.typeName, encodeTypeName(typeName));
       writeAddress(struct, recordPointers.multicastIp, { address, space });
     }
@@ -70,7 +70,7 @@ function readRecords(
       typeName: readTypeName(bytes, struct.text(recordPointers.typeName)),
       epoch: struct.uint64(0),
       address: readRequiredAddress(struct, recordPointers.multicastIp, space),
-      legacy: (struct.uint64(1) & legacyBit) !== 0n,
+      pyplexo: (struct.uint64(1) & pyplexoBit) !== 0n,
     };
   });
 }

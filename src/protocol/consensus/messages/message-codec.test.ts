@@ -280,7 +280,7 @@ describe("structs of other versions", () => {
         record?.data(1, Uint8Array.of(239, 255, 1, 0));
       });
       expect(decode("assignment", bytes)).toMatchObject({
-        records: [{ typeName: "a", address: 256, epoch: 0n, legacy: false }],
+        records: [{ typeName: "a", address: 256, epoch: 0n, pyplexo: false }],
       });
     }
   });
@@ -426,7 +426,7 @@ describe("limits", () => {
       typeName,
       epoch: 1n,
       address,
-      legacy: true,
+      pyplexo: true,
     }));
     const bucketDigests = Array<bigint>(256).fill(1n);
     const longest = { ...assignment, records, bucketDigests };

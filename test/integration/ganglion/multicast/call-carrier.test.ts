@@ -12,7 +12,7 @@ const neuron = (name) => new Neuron(name, new Namespace("dev.shop"), jsonCodec()
 const Pay = new Question(neuron("Charge"), neuron("Receipt"));
 
 test("a bridge forwards no copy of a request while messages have no id for pyplexo's sake", async () => {
-  vi.spyOn(ControlPlane.prototype, "hasLegacyPeers", "get").mockReturnValue(true);
+  vi.spyOn(ControlPlane.prototype, "hasPyplexoPeers", "get").mockReturnValue(true);
   vi.spyOn(ControlPlane.prototype, "isCompact", "get").mockReturnValue(false);
   onTestFinished(() => void vi.restoreAllMocks());
   const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;

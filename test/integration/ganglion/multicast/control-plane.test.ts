@@ -3,13 +3,13 @@ import { EpgmChannel } from "../../../../src/ganglion/epgm/channel.ts";
 import { EpgmNode } from "../../../../src/ganglion/epgm/node.ts";
 import { ControlPlane } from "../../../../src/ganglion/multicast/control-plane.ts";
 import { AddressSpace } from "../../../../src/protocol/consensus/address-space.ts";
-import { legacyHeartbeat } from "../../../../src/protocol/consensus/legacy/legacy-interop.ts";
 import {
   agreementChannels,
   channelOf,
 } from "../../../../src/protocol/consensus/messages/channel.ts";
 import { ControlMessageCodec } from "../../../../src/protocol/consensus/messages/message-codec.ts";
 import type { RouteOutput } from "../../../../src/protocol/consensus/output.ts";
+import { pyplexoHeartbeat } from "../../../../src/protocol/consensus/pyplexo/pyplexo-interop.ts";
 import { turn, until } from "../../../../src/testing/until.ts";
 import { freePort } from "../../../support/free-port.ts";
 import { MulticastNodes } from "../../../support/multicast-nodes.ts";
@@ -98,13 +98,13 @@ test("while a node of pyplexo is heard, control messages are also sent as slowly
   const plane = await open(() => Promise.resolve());
   setForeign.mockClear();
   const space = new AddressSpace("239.255.0.0/16");
-  const heartbeat = legacyHeartbeat(9n);
+  const heartbeat = pyplexoHeartbeat(9n);
   const { topic: name, offset } = channelOf(heartbeat.kind);
   const pyplexo = await EpgmNode.open({ port, interface: "127.0.0.1", graceMs: 0 });
   onTestFinished(() => pyplexo.close({ lingerMs: 0 }));
   const channel = await pyplexo.join(space.textAt(offset));
   await channel.send([Buffer.from(name), new ControlMessageCodec(space).encode(heartbeat)]);
-  await until("it is heard", () => plane.hasLegacyPeers);
+  await until("it is heard", () => plane.hasPyplexoPeers);
   expect(setForeign.mock.calls).toEqual(agreementChannels.map(() => [true]));
   setForeign.mockClear();
   // As when the address of this host has changed.

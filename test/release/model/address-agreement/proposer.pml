@@ -148,7 +148,7 @@ inline compareViews() {
 /*
  * R7: the address accepted with the highest ballot, else an own choice. The choice is free: rivals
  * want different addresses, and one of them may want another the next time, because it knows more
- * records or a legacy node. Two addresses are enough to disagree; the first one chosen is called 1.
+ * records or a pyplexo node. Two addresses are enough to disagree; the first one chosen is called 1.
  */
 #ifdef IGNORES_ACCEPTED
 #define adoptsAddress(p) false

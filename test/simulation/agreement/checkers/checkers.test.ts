@@ -156,8 +156,8 @@ describe("promises", () => {
 
 describe("G2", () => {
   const space = new AddressSpace("239.255.0.0/24");
-  const record = (address: number, legacy = false) =>
-    ({ kind: "record", record: { typeName, epoch: 0n, address, legacy } }) as const;
+  const record = (address: number, pyplexo = false) =>
+    ({ kind: "record", record: { typeName, epoch: 0n, address, pyplexo } }) as const;
 
   test("finds records with an invalid address, or one that nobody proposed", () => {
     const checker = new ValidityChecker(space);
@@ -173,7 +173,7 @@ describe("G5", () => {
   /** Creates a sender and a receiver that hear each other and use the same address. */
   function pair(): { sending: Sending; receiver: Running; checker: ContinuityChecker } {
     const route = { kind: "route", typeName, send: [40], listen: [40] } as const;
-    const agreement = { record: () => ({ typeName, epoch: 0n, address: 40, legacy: false }) };
+    const agreement = { record: () => ({ typeName, epoch: 0n, address: 40, pyplexo: false }) };
     // "as": the checker uses only these members.
     const [sender, receiver] = [1n, 2n].map((instanceId) => ({
       instanceId,

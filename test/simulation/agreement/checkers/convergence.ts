@@ -55,7 +55,7 @@ function sharedAddress({ agreement }: Running, typeNames: ReadonlySet<string>): 
   for (const record of agreement.records()) {
     const owner = ownerOf.get(record.address);
     ownerOf.set(record.address, record);
-    if (owner === undefined || (owner.legacy && record.legacy)) continue;
+    if (owner === undefined || (owner.pyplexo && record.pyplexo)) continue;
     if (!typeNames.has(owner.typeName) && !typeNames.has(record.typeName)) continue;
     return `${record.typeName} and ${owner.typeName} share address ${record.address}`;
   }
@@ -83,5 +83,5 @@ function unsettledUse({ agreement, instanceId, uses, routes }: Running): string 
 
 function textOf(record: AddressRecord | undefined): string {
   if (record === undefined) return "unknown";
-  return `at ${record.address} in epoch ${record.epoch}${record.legacy ? " by pyplexo" : ""}`;
+  return `at ${record.address} in epoch ${record.epoch}${record.pyplexo ? " by pyplexo" : ""}`;
 }

@@ -24,8 +24,8 @@ export class ValidityChecker implements Checker {
     } else if (host === undefined && message.kind === "promise") {
       this.#add(message.typeName, message.epoch, message.address, true);
     } else if (host === undefined && message.kind === "assignment") {
-      for (const { typeName, epoch, address, legacy } of message.records) {
-        this.#add(typeName, epoch, address, legacy);
+      for (const { typeName, epoch, address, pyplexo } of message.records) {
+        this.#add(typeName, epoch, address, pyplexo);
       }
     }
   }
@@ -36,12 +36,12 @@ export class ValidityChecker implements Checker {
     }
     if (output.kind !== "record") return;
     this.checkedCount += 1;
-    const { typeName, epoch, address, legacy } = output.record;
+    const { typeName, epoch, address, pyplexo } = output.record;
     if (!this.#space.canLease(address)) {
       throw new Violation(this.name, `${typeName} is at ${address}, which no type may have`);
     }
     if (
-      !this.#proposed.has(legacy ? `${typeName} ${address}` : `${typeName} ${epoch} ${address}`)
+      !this.#proposed.has(pyplexo ? `${typeName} ${address}` : `${typeName} ${epoch} ${address}`)
     ) {
       throw new Violation(
         this.name,
@@ -50,9 +50,9 @@ export class ValidityChecker implements Checker {
     }
   }
 
-  #add(typeName: string, epoch: bigint, address: number | undefined, mayBeLegacy: boolean): void {
+  #add(typeName: string, epoch: bigint, address: number | undefined, mayBePyplexo: boolean): void {
     if (address === undefined) return;
     this.#proposed.add(`${typeName} ${epoch} ${address}`);
-    if (mayBeLegacy) this.#proposed.add(`${typeName} ${address}`);
+    if (mayBePyplexo) this.#proposed.add(`${typeName} ${address}`);
   }
 }

@@ -3,7 +3,7 @@
 /** The maximum number of tracked addresses per type. */
 const heldMax = 8;
 
-export class LegacyAddresses {
+export class PyplexoAddresses {
   readonly #typesMax: number;
   readonly #held = new Map<string, Set<number>>();
 

@@ -4,17 +4,17 @@ import { noBallot } from "../../../src/protocol/consensus/ballot.ts";
 import type { ControlMessage } from "../../../src/protocol/consensus/messages/message.ts";
 import { Random } from "../../../src/testing/random.ts";
 import { heartbeat } from "../../support/consensus-messages.ts";
-import { LegacyNode } from "./legacy-node.ts";
+import { PyplexoNode } from "./pyplexo-node.ts";
 
 const space = new AddressSpace("239.255.0.0/16");
 const typeName = "org.example.Reading.json";
 const theirs = { proposalId: 5n, instanceId: 77n };
 
 /** A node that has completed its start, and a function for the messages it has sent since. */
-function startedNode(): { node: LegacyNode; sent: (nowMs: number) => ControlMessage[] } {
+function startedNode(): { node: PyplexoNode; sent: (nowMs: number) => ControlMessage[] } {
   const random = new Random(1);
   const options = { instanceId: 9n, space, random, epochMs: 1_000, intervalMs: 100, timeoutMs: 50 };
-  const node = new LegacyNode(options, 0);
+  const node = new PyplexoNode(options, 0);
   const sent = (nowMs: number): ControlMessage[] => {
     node.wake(nowMs);
     return node
@@ -29,7 +29,7 @@ function startedNode(): { node: LegacyNode; sent: (nowMs: number) => ControlMess
 test("a heartbeat contains only the instance id, and is sent at once", () => {
   const random = new Random(1);
   const options = { instanceId: 9n, space, random, epochMs: 0, intervalMs: 100, timeoutMs: 50 };
-  const [output] = new LegacyNode(options, 0).drain();
+  const [output] = new PyplexoNode(options, 0).drain();
   expect(output).toMatchObject({
     kind: "send",
     message: { kind: "heartbeat", instanceId: 9n, intervalMs: 0, voter: false },

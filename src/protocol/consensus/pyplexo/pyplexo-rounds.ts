@@ -21,10 +21,10 @@ import { type Ballot, compareBallots, noBallot } from "../ballot.ts";
 import type { Membership } from "../membership.ts";
 import type { Approval, Preparation, PromiseMessage, Proposal } from "../messages/message.ts";
 import type { RecordTable } from "../record-table.ts";
-import type { LegacyAddresses } from "./legacy-addresses.ts";
+import type { PyplexoAddresses } from "./pyplexo-addresses.ts";
 
 /** How long pyplexo nodes have to report an address that they hold, before another one is proposed. */
-export const legacyHintMs = 100;
+export const pyplexoHintMs = 100;
 
 /**
  * The voter with the lowest id responds. If it does not, the next two take over, one after the
@@ -62,25 +62,25 @@ interface Round {
   sendCount: number;
 }
 
-export interface LegacyRoundsOptions {
+export interface PyplexoRoundsOptions {
   readonly instanceId: bigint;
   readonly membership: Membership;
   readonly table: RecordTable;
   readonly acceptor: Acceptor;
-  readonly held: LegacyAddresses;
+  readonly held: PyplexoAddresses;
   /** Chooses a free address for the type; undefined if there is none. */
   readonly choose: (typeName: string) => number | undefined;
   /** Sends a reply, unless the rate limit is reached. */
   readonly reply: (message: PromiseMessage | Approval, nowMs: number) => void;
 }
 
-export class LegacyRounds {
-  readonly #options: LegacyRoundsOptions;
+export class PyplexoRounds {
+  readonly #options: PyplexoRoundsOptions;
   /** The rounds by proposer and type. */
   readonly #rounds = new Map<string, Round>();
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: LegacyRoundsOptions) {
+  constructor(options: PyplexoRoundsOptions) {
     this.#options = options;
   }
 
@@ -103,7 +103,7 @@ export class LegacyRounds {
   handlePreparation({ typeName, ballot }: Preparation, nowMs: number): void {
     // A proposer that retries has already waited for hints.
     const before = this.#rounds.get(keyOf(typeName, ballot));
-    const hintsUntilMs = before?.hintsUntilMs ?? nowMs + legacyHintMs;
+    const hintsUntilMs = before?.hintsUntilMs ?? nowMs + pyplexoHintMs;
     this.#track({ typeName, ballot, proposed: undefined, hintsUntilMs }, nowMs);
   }
 
@@ -170,7 +170,7 @@ export class LegacyRounds {
   #dueMs({ typeName, proposed, promiseCount, hintsUntilMs }: Round, nowMs: number): number {
     const { held, membership } = this.#options;
     const isKnown =
-      proposed !== undefined || held.has(typeName) || promiseCount >= membership.legacyCount - 1;
+      proposed !== undefined || held.has(typeName) || promiseCount >= membership.pyplexoCount - 1;
     return (isKnown ? nowMs : Math.max(nowMs, hintsUntilMs)) + this.#rank * responders.staggerMs;
   }
 

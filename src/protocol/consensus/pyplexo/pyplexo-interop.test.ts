@@ -3,10 +3,10 @@ import { AgreementUnderTest } from "../../../../test/support/agreement-under-tes
 import {
   ballot,
   heartbeat,
-  legacyHeartbeat,
   preparation,
   promise,
   proposal,
+  pyplexoHeartbeat,
   record,
 } from "../../../../test/support/consensus-messages.ts";
 import { AddressSpace } from "../address-space.ts";
@@ -14,9 +14,9 @@ import { AddressSpace } from "../address-space.ts";
 const type = "dev.Tea.json";
 
 /** A voter that hears one node of pyplexo, whose id is 9. */
-function withLegacy(): AgreementUnderTest {
+function withPyplexo(): AgreementUnderTest {
   const node = AgreementUnderTest.voting();
-  node.receive(legacyHeartbeat(9n));
+  node.receive(pyplexoHeartbeat(9n));
   node.pass(50);
   return node;
 }
@@ -32,7 +32,7 @@ describe("nodes of pyplexo", () => {
     node.use("dev.Milk");
     node.pass(100);
     node.outputs.length = 0;
-    node.receive(legacyHeartbeat(9n), legacyHeartbeat(9n));
+    node.receive(pyplexoHeartbeat(9n), pyplexoHeartbeat(9n));
     node.pass(1_000);
     const asked = node.sent("preparation").map(({ typeName }) => typeName);
     expect(asked.sort()).toEqual(["dev.Milk", "dev.Tea"]);
@@ -43,22 +43,22 @@ describe("nodes of pyplexo", () => {
     node.use(type);
     node.pass(100);
     node.outputs.length = 0;
-    node.receive(heartbeat(2n), legacyHeartbeat(9n), preparation(type, ballot(80n, 2n)));
+    node.receive(heartbeat(2n), pyplexoHeartbeat(9n), preparation(type, ballot(80n, 2n)));
     node.pass(1_000);
     expect(node.sent("preparation")).toEqual([]);
   });
 
   test("R7: the address of such a node becomes the record, and never changes", () => {
-    const node = withLegacy();
+    const node = withPyplexo();
     node.use(type);
     node.receive(misdirected(type, 4_000));
     node.pass(200);
-    expect(node.core.record(type)).toEqual(record(type, 4_000, { legacy: true }));
+    expect(node.core.record(type)).toEqual(record(type, 4_000, { pyplexo: true }));
   });
 
   test("their misdirected promises do not count as votes for plexo's ballots", () => {
     const node = AgreementUnderTest.voting();
-    node.receive(heartbeat(2n), legacyHeartbeat(9n));
+    node.receive(heartbeat(2n), pyplexoHeartbeat(9n));
     node.pass(50);
     node.use(type);
     const prepared = node.sent("preparation").at(-1);
@@ -71,27 +71,27 @@ describe("nodes of pyplexo", () => {
   });
 
   test("the address that one proposes is kept for it", () => {
-    const node = withLegacy();
+    const node = withPyplexo();
     node.receive(proposal(type, ballot(512n, 9n), 4_000));
-    expect(node.core.record(type)).toEqual(record(type, 4_000, { legacy: true }));
+    expect(node.core.record(type)).toEqual(record(type, 4_000, { pyplexo: true }));
   });
 
   test("one that asks before its first heartbeat is recognised by its proposal id", () => {
     const node = AgreementUnderTest.voting();
     node.receive(preparation(type, ballot(511n, 8n)));
-    expect(node.core.hasLegacyNodes).toBe(false);
+    expect(node.core.hasPyplexoNodes).toBe(false);
     node.receive(preparation(type, ballot(512n, 9n)));
-    expect(node.core.hasLegacyNodes).toBe(true);
+    expect(node.core.hasPyplexoNodes).toBe(true);
   });
 
   test("if two hold different addresses for one type, both are used, and it is reported", () => {
-    const node = withLegacy();
+    const node = withPyplexo();
     node.use(type);
     node.receive(misdirected(type, 4_000), misdirected(type, 4_001));
     const routes = node.outputs.filter((output) => output.kind === "route");
     expect(routes.at(-1)?.send.toSorted()).toEqual([4_000, 4_001]);
     expect(routes.at(-1)?.listen.toSorted()).toEqual([4_000, 4_001]);
-    expect(node.outputs).toContainEqual(expect.objectContaining({ reason: "legacy-split" }));
+    expect(node.outputs).toContainEqual(expect.objectContaining({ reason: "pyplexo-split" }));
   });
 
   test("L2: made-up promises for made-up types take no more room than there are addresses", () => {
@@ -99,6 +99,6 @@ describe("nodes of pyplexo", () => {
     for (let index = 0; index < 200; index += 1) {
       node.receive(misdirected(`dev.Type${index}`, 32 + (index % 32)));
     }
-    expect(node.core.sizes).toMatchObject({ records: 32, legacyTypes: 32 });
+    expect(node.core.sizes).toMatchObject({ records: 32, pyplexoTypes: 32 });
   });
 });

@@ -3,7 +3,7 @@
  *
  * pyplexo nodes do not vote on plexo's ballots. They keep an address forever, so that address
  * becomes the type's record. When a pyplexo node appears, this node queries it for the address of
- * each type in use. `legacy-rounds.ts` helps pyplexo nodes to get an address.
+ * each type in use. `pyplexo-rounds.ts` helps pyplexo nodes to get an address.
  */
 import { proposalIdMax } from "../ballot.ts";
 import type { Decisions } from "../decisions.ts";
@@ -11,12 +11,12 @@ import type { Heartbeat, PromiseMessage, Proposal } from "../messages/message.ts
 import type { AgreementOutput } from "../output.ts";
 import type { RecordExchange } from "../record-exchange.ts";
 import type { Routes } from "../routes.ts";
-import { LegacyRounds, type LegacyRoundsOptions } from "./legacy-rounds.ts";
+import { PyplexoRounds, type PyplexoRoundsOptions } from "./pyplexo-rounds.ts";
 
 /** The pause between the queries for two types. */
 const queryPauseMs = 10;
 
-export interface LegacyInteropOptions extends Omit<LegacyRoundsOptions, "choose"> {
+export interface PyplexoInteropOptions extends Omit<PyplexoRoundsOptions, "choose"> {
   readonly decisions: Decisions;
   readonly exchange: RecordExchange;
   readonly routes: Routes;
@@ -24,17 +24,17 @@ export interface LegacyInteropOptions extends Omit<LegacyRoundsOptions, "choose"
   readonly emit: (output: AgreementOutput) => void;
 }
 
-export class LegacyInterop {
-  readonly rounds: LegacyRounds;
-  readonly #options: LegacyInteropOptions;
+export class PyplexoInterop {
+  readonly rounds: PyplexoRounds;
+  readonly #options: PyplexoInteropOptions;
   /** The types still to query, in order. */
   readonly #queries = new Set<string>();
   #nextQueryMs = Number.POSITIVE_INFINITY;
 
-  constructor(options: LegacyInteropOptions) {
+  constructor(options: PyplexoInteropOptions) {
     const { decisions } = options;
     this.#options = options;
-    this.rounds = new LegacyRounds({
+    this.rounds = new PyplexoRounds({
       ...options,
       choose: (typeName) => decisions.choose(typeName),
     });
@@ -99,14 +99,14 @@ export class LegacyInterop {
     if (isSplit) {
       emit({
         kind: "incident",
-        reason: "legacy-split",
+        reason: "pyplexo-split",
         message: `nodes of pyplexo hold different addresses for ${typeName}; all of them are used`,
         typeName,
         instanceId: holder,
       });
     }
     const epoch = table.get(typeName)?.epoch ?? 0n;
-    const isRecord = decisions.adopt({ typeName, epoch, address, legacy: true }, nowMs);
+    const isRecord = decisions.adopt({ typeName, epoch, address, pyplexo: true }, nowMs);
     if (isRecord) exchange.publish(typeName, nowMs);
     routes.update(typeName, nowMs);
   }
@@ -122,7 +122,7 @@ export class LegacyInterop {
 }
 
 /** Returns the heartbeat of a pyplexo node, which contains only its instance id. */
-export function legacyHeartbeat(instanceId: bigint): Heartbeat {
+export function pyplexoHeartbeat(instanceId: bigint): Heartbeat {
   return {
     kind: "heartbeat",
     instanceId,

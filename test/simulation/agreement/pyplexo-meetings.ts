@@ -1,26 +1,26 @@
 /**
- * Legacy meetings: counts how often agreement nodes use the addresses that pyplexo's nodes have for a
+ * pyplexo meetings: counts how often agreement nodes use the addresses that pyplexo's nodes have for a
  * type.
  */
 import type { AgreementHost } from "./agreement-host.ts";
-import type { LegacyNode } from "./legacy-node.ts";
+import type { PyplexoNode } from "./pyplexo-node.ts";
 
-export interface LegacyMeetings {
+export interface PyplexoMeetings {
   /**
    * The number of uses of a type by an agreement node, times the addresses that pyplexo's nodes have
    * for it.
    */
-  readonly legacyHeld: number;
+  readonly pyplexoHeld: number;
   /** The number of these that send and listen at the address. */
-  readonly legacyMet: number;
+  readonly pyplexoMet: number;
 }
 
-export function legacyMeetings(
+export function pyplexoMeetings(
   hosts: readonly AgreementHost[],
-  nodes: readonly LegacyNode[],
-): LegacyMeetings {
+  nodes: readonly PyplexoNode[],
+): PyplexoMeetings {
   const held = nodes.flatMap((node) => [...node.held]);
-  let [legacyHeld, legacyMet] = [0, 0];
+  let [pyplexoHeld, pyplexoMet] = [0, 0];
   for (const { running } of hosts) {
     for (const [typeName, address] of held) {
       const use = running?.uses.get(typeName);
@@ -28,9 +28,9 @@ export function legacyMeetings(
       const { send = [], listen = [] } = running?.routes.get(typeName) ?? {};
       const meets =
         (!use.sends || send.includes(address)) && (!use.listens || listen.includes(address));
-      legacyHeld += 1;
-      if (meets) legacyMet += 1;
+      pyplexoHeld += 1;
+      if (meets) pyplexoMet += 1;
     }
   }
-  return { legacyHeld, legacyMet };
+  return { pyplexoHeld, pyplexoMet };
 }

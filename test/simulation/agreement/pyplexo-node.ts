@@ -1,5 +1,5 @@
 /**
- * LegacyNode: behaves like a node of pyplexo 1.0.0 after its start, including its errors. The behaviour
+ * PyplexoNode: behaves like a node of pyplexo 1.0.0 after its start, including its errors. The behaviour
  * was observed with the package on real sockets, or read in its source.
  *
  * - It sends promises on the channel of proposals, where other nodes treat them as proposals.
@@ -11,16 +11,16 @@
  */
 import type { AddressSpace } from "../../../src/protocol/consensus/address-space.ts";
 import { type Ballot, compareBallots, noBallot } from "../../../src/protocol/consensus/ballot.ts";
-import { legacyHeartbeat } from "../../../src/protocol/consensus/legacy/legacy-interop.ts";
 import type {
   ControlMessage,
   PromiseMessage,
 } from "../../../src/protocol/consensus/messages/message.ts";
 import type { AgreementOutput } from "../../../src/protocol/consensus/output.ts";
+import { pyplexoHeartbeat } from "../../../src/protocol/consensus/pyplexo/pyplexo-interop.ts";
 import type { Machine } from "../../../src/protocol/state-machine.ts";
 import type { Random } from "../../../src/testing/random.ts";
 
-export interface LegacyNodeOptions {
+export interface PyplexoNodeOptions {
   readonly instanceId: bigint;
   readonly space: AddressSpace;
   readonly random: Random;
@@ -51,11 +51,11 @@ interface Round {
   endsAtMs: number;
 }
 
-export class LegacyNode implements Machine<ControlMessage, AgreementOutput> {
+export class PyplexoNode implements Machine<ControlMessage, AgreementOutput> {
   readonly instanceId: bigint;
   /** The addresses for which the node has a socket, by type. */
   readonly held: Map<string, number> = new Map();
-  readonly #options: LegacyNodeOptions;
+  readonly #options: PyplexoNodeOptions;
   readonly #heardAtMs = new Map<bigint, number>();
   readonly #remembered = new Map<string, Remembered>();
   readonly #promises = new Map<string, PromiseMessage[]>();
@@ -73,7 +73,7 @@ export class LegacyNode implements Machine<ControlMessage, AgreementOutput> {
   #nextHeartbeatMs: number;
   #nextCountMs: number;
 
-  constructor(options: LegacyNodeOptions, nowMs: number) {
+  constructor(options: PyplexoNodeOptions, nowMs: number) {
     this.#options = options;
     this.instanceId = options.instanceId;
     this.#heartbeatEveryMs = (options.intervalMs / 2) * (1 + options.random.fraction());
@@ -124,7 +124,7 @@ export class LegacyNode implements Machine<ControlMessage, AgreementOutput> {
     const { intervalMs } = this.#options;
     if (nowMs >= this.#nextHeartbeatMs) {
       this.#nextHeartbeatMs = nowMs + this.#heartbeatEveryMs;
-      this.#put(legacyHeartbeat(this.instanceId));
+      this.#put(pyplexoHeartbeat(this.instanceId));
     }
     if (nowMs >= this.#nextCountMs) {
       this.#nextCountMs = nowMs + intervalMs / 2;
