@@ -31,7 +31,7 @@ export function noteFlags(conversion: Conversion, flags: string | undefined): vo
 }
 
 /**
- * The schema for a class. It has no `type`, which other tools would take for that of a plain object.
+ * The schema for a class. It has no `type`, because `object` would describe a plain object.
  * It allows anything if the format cannot carry the class.
  * @param name `BigInt` for a bigint.
  */

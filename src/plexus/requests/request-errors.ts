@@ -25,7 +25,7 @@ const causes: Readonly<Record<NoReply, readonly [NoAnswerReason, string]>> = {
   ],
   unheard: [
     "unheard",
-    "is known, but the request did not reach it; check the filters and permissions on the way, and that bridges adapt the type",
+    "is known, but the request did not reach it; check the filters and permissions on the way, also those for replies, and that bridges adapt the type",
   ],
   "timed-out": ["timed-out", "has not answered in time; it may have acted on the request"],
 };
