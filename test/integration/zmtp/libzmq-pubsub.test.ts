@@ -307,7 +307,7 @@ describe.each(roles)("a subscriber of ours: %s", (_, meet) => {
     await pub.send(["a", "1"]);
     expect(await messages.take()).toEqual(["a message of one frame; it has a topic and a payload"]);
     expect(await messages.take()).toEqual([
-      "a message of over two frames; only plexo peers send ids",
+      "a message of over two frames; it has a topic and a payload",
     ]);
     expect(await messages.take()).toEqual(["a", "1"]);
   });

@@ -58,27 +58,20 @@ describe("the messages of a publisher", () => {
   test.each([
     ["copied", 3],
     ["sent from where it is", byReferenceBytesMin],
-  ])(
-    "have two frames, and for plexo a third one with the id: a payload that is %s",
-    async (_, byteCount) => {
-      const publisher = await nodes.publisher();
-      const foreign = await BareSubscriber.of(publisher, ends);
-      const ours = await BareSubscriber.of(publisher, ends, { plexo });
-      for (const each of [foreign, ours]) each.subscribe(Text.name);
-      await publisher.ready(Text, { receivers: 2 });
-      const payloads = ["x".repeat(byteCount), "y".repeat(byteCount)];
-      for (const payload of payloads) await publisher.transmit(Text, payload);
-      const ids: (string | undefined)[] = [];
-      for (const payload of payloads) {
-        expect(await foreign.nextMessage()).toEqual([Text.name, payload]);
-        const [topic, received, id] = await ours.nextMessage();
-        expect([topic, received, id?.length]).toEqual([Text.name, payload, 17]);
-        ids.push(id);
-      }
-      expect(ids[0]?.slice(0, 8)).toBe(ids[1]?.slice(0, 8));
-      expect(ids[0]).not.toBe(ids[1]);
-    },
-  );
+  ])("have two frames, and for plexo one: a payload that is %s", async (_, byteCount) => {
+    const publisher = await nodes.publisher();
+    const foreign = await BareSubscriber.of(publisher, ends);
+    const ours = await BareSubscriber.of(publisher, ends, { plexo });
+    for (const each of [foreign, ours]) each.subscribe(Text.name);
+    await publisher.ready(Text, { receivers: 2 });
+    const payloads = ["x".repeat(byteCount), "y".repeat(byteCount)];
+    for (const payload of payloads) await publisher.transmit(Text, payload);
+    for (const payload of payloads) {
+      expect(await foreign.nextMessage()).toEqual([Text.name, payload]);
+      const frames = await ours.nextMessage();
+      expect(frames.map((frame) => frame.slice(-byteCount))).toEqual([payload]);
+    }
+  });
 
   test("all go to a subscriber to everything", async () => {
     const publisher = await nodes.publisher();

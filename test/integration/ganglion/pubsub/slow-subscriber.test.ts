@@ -87,7 +87,7 @@ async function shortMessages(subscriber: BareSubscriber, count: number): Promise
   const messages: string[][] = [];
   while (messages.length < count) {
     const frames = await subscriber.nextMessage();
-    if (frames[1]?.length !== payload.length) messages.push(frames);
+    if (frames.at(-1).length < payload.length) messages.push(frames);
   }
   return messages;
 }
@@ -110,7 +110,7 @@ describe("a slow subscriber", () => {
     expect(got).toEqual([1, 2, 3, 4]);
   });
 
-  test("gets the same payloads later, with ids if it is a plexo peer", async () => {
+  test("gets the same payloads later, in the compact form if it is a plexo peer", async () => {
     const queue = { limit, policy: "drop-oldest" } as const;
     const publisher = await nodes.publisher({ queue, lingerMs: 0 });
     const slow = await slowSubscriber(publisher, { plexo });
@@ -122,13 +122,13 @@ describe("a slow subscriber", () => {
     incidentsOf(publisher);
     const payloads = Array.from({ length: limit }, (_, index) => "x".repeat(1 + (index >> 1)));
     for (const text of payloads) await publisher.transmit(Blob, new TextEncoder().encode(text));
-    const withId = await shortMessages(ours, limit);
-    const withoutId = payloads.map((text) => [Blob.name, text]);
-    expect(withId.map((frames) => frames.slice(0, 2))).toEqual(withoutId);
-    expect(new Set(withId.map(([, , id]) => id)).size).toBe(limit);
-    expect(await shortMessages(foreign, limit)).toEqual(withoutId);
+    const compact = await shortMessages(ours, limit);
+    expect(compact.map(([frame], at) => frame.slice(-payloads[at].length))).toEqual(payloads);
+    // Equal payloads differ by their ids.
+    expect(new Set(compact.flat()).size).toBe(limit);
+    expect(await shortMessages(foreign, limit)).toEqual(payloads.map((text) => [Blob.name, text]));
     slow.resume();
-    expect(await shortMessages(slow, limit)).toEqual(withId);
+    expect(await shortMessages(slow, limit)).toEqual(compact);
   });
 
   test("with drop-oldest loses the oldest messages", async () => {
