@@ -7,9 +7,10 @@ export interface Reading {
 }
 
 export interface TankAlert {
-  readonly text: string;
   readonly tank: Tank;
   readonly isTooWarm: boolean;
+  /** Present while the tank is too warm. */
+  readonly problem?: string | undefined;
 }
 
 const alertAboveCelsius = 19.5;
@@ -23,10 +24,10 @@ const clearBelowCelsius = 19;
 export function alertFor({ tank, celsius }: Reading, last?: TankAlert): TankAlert | undefined {
   const wasTooWarm = last?.isTooWarm ?? false;
   if (!wasTooWarm && celsius > alertAboveCelsius) {
-    return { text: `Tank ${tank} above ${alertAboveCelsius} °C`, tank, isTooWarm: true };
+    return { tank, isTooWarm: true, problem: `rose above ${alertAboveCelsius} °C` };
   }
   if (wasTooWarm && celsius < clearBelowCelsius) {
-    return { text: `Tank ${tank} below ${clearBelowCelsius} °C`, tank, isTooWarm: false };
+    return { tank, isTooWarm: false };
   }
   return undefined;
 }

@@ -81,8 +81,10 @@ export const MashStep = new Neuron("MashStep", brewhouse, mashStep);
 const pumpSpeed = jsonCodec(z.object({ speed: quantity("rpm", "The speed of the wort pump.") }));
 export const PumpSpeed = new Neuron("PumpSpeed", brewhouse, pumpSpeed);
 
-const alert = jsonCodec(z.object({ text: z.string(), tank, isTooWarm: z.boolean() }));
-export const Alert = new Neuron("Alert", office, alert);
+// While `problem` has a text, the console shows it on the tank's card, and counts it in the header.
+const problem = z.string().optional().meta({ problem: true });
+const alert = jsonCodec(z.object({ tank, isTooWarm: z.boolean(), problem }));
+export const Alert = new Neuron("Alert", office, alert, byTank);
 
 export const Count = new Question(
   new Neuron("Stock", office, jsonCodec(z.object({ tank }))),

@@ -11,7 +11,7 @@ plexus.answer(Count, ({ tank }) => {
   if (tank === "D") throw new AnswerError("tank D has not been bottled yet");
   return { bottles: bottles[tank] };
 });
-plexus.react(Alert, ({ text }) => console.log(text));
+plexus.react(Alert, ({ tank, problem }) => console.log(`tank ${tank}: ${problem ?? "cool again"}`));
 plexus.react(Recipe, ({ name }) => console.log(`brewing ${name}`));
 await publishCaptions(plexus);
 every(5000, () => plexus.transmit(Recipe, { name: "Cellar Pils", hops: ["Saaz", "Tettnang"] }));

@@ -9,8 +9,8 @@ test("a temperature that wavers around the limit causes one alert, and one when 
     if (alert !== undefined) alerts.push({ ...alert, celsius });
   }
   expect(alerts).toEqual([
-    { text: "Tank B above 19.5 °C", tank: "B", isTooWarm: true, celsius: 19.6 },
-    { text: "Tank B below 19 °C", tank: "B", isTooWarm: false, celsius: 18.9 },
+    { tank: "B", isTooWarm: true, problem: "rose above 19.5 °C", celsius: 19.6 },
+    { tank: "B", isTooWarm: false, celsius: 18.9 },
   ]);
 });
 

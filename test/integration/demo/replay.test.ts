@@ -67,6 +67,9 @@ test("the recorded temperatures of the brewery give the same alerts again", asyn
       await plexus.transmit(Alert, alert);
     });
   });
-  expect(recorded.map(({ text }) => text)).toEqual(["Tank C above 19.5 °C", "Tank C below 19 °C"]);
+  expect(recorded).toEqual([
+    { tank: "C", isTooWarm: true, problem: "rose above 19.5 °C" },
+    { tank: "C", isTooWarm: false },
+  ]);
   expect(derived).toEqual(recorded);
 }, 180_000);
