@@ -47,8 +47,9 @@ async function openCellar() {
 
 test("an administrator retires a tank by keyboard, but not one that has just reported", async () => {
   const { server, thermostat, tab, setForSite } = await openCellar();
-  await setForSite();
   thermostat.withdraw(SetPoint, tank);
+  await expectTexts(tab, ".tile-row > b", ["11 °C", "9 °C"]);
+  await setForSite();
   const wall = await browser.open(server.reader.url);
   await expectText(wall, ".tiles", "stale since");
   await expectTexts(wall, removeButton, []);
@@ -56,7 +57,8 @@ test("an administrator retires a tank by keyboard, but not one that has just rep
   await expect(server.reader.call("remove", removal)).rejects.toThrow("read-only");
 
   await tab.bringToFront();
-  await tab.evaluate(`location.hash = "page=overview&range=60000&at=${Date.now()}"`);
+  const plot = encodeURIComponent(JSON.stringify([probeTopic, tank, "celsius"]));
+  await tab.evaluate(`location.hash = "page=overview&plot=${plot}&range=60000&at=${Date.now()}"`);
   await expectTexts(tab, removeButton, []);
   await tab.evaluate(`location.hash = "page=overview"`);
   await tab.setViewport(sizes.phone);
@@ -89,14 +91,21 @@ test("an administrator retires a tank by keyboard, but not one that has just rep
   await expectTexts(wall, ".tiles h2", ["Tank A"]);
 });
 
-test("a setting stays while a running program's older value would replace it", async () => {
-  const { tab, thermostat, setForSite } = await openCellar();
+test("a setting is neither offered nor deleted while a running program's older value would replace it", async () => {
+  const { server, tab, thermostat, setForSite } = await openCellar();
   const setPoints = thermostat.state(SetPoint);
   await setForSite();
   await expect.poll(() => setPoints.get(tank)?.celsius).toBe(4);
-  for (const selector of [removeButton, "dialog input", "dialog .go"])
-    await tab.locator(selector).click();
-  await expectText(tab, "dialog [role=alert]", "nothing was removed: thermostat still publishes");
+  await tab.locator(removeButton).click();
+  await expectTexts(tab, "dialog :is(li, label)", ["Probe: 11 °C"]);
+  await tab.keyboard.press("Escape");
+  const removal = {
+    stale: [{ topic: probeTopic, key: tank }],
+    settings: [{ topic: setPointTopic, key: tank }],
+  };
+  await expect(server.call("remove", removal)).rejects.toThrow(
+    "nothing was removed: thermostat still publishes",
+  );
   await expectTexts(tab, ".tile-row > b", ["11 °C", "4 °C", "9 °C"]);
   expect(setPoints.get(tank)?.celsius).toBe(4);
 
@@ -104,7 +113,8 @@ test("a setting stays while a running program's older value would replace it", a
   // This reading shows that the server has the withdrawal.
   await thermostat.transmit(Probe, { tank: "A", celsius: 8 });
   await expectText(tab, ".tiles", "8 °C");
-  await tab.keyboard.press("Enter");
+  for (const selector of [removeButton, "dialog input", "dialog .go"])
+    await tab.locator(selector).click();
   await expectTexts(tab, "main:focus h2", ["Tank A"]);
 });
 
