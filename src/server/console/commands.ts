@@ -11,7 +11,6 @@ import { deviceCommandOf, isDeviceState } from "../catalog/device-states.ts";
 import { fallbackTopic, heldFallbackText } from "../catalog/fallbacks.ts";
 import { Rejection } from "../catalog/rejection.ts";
 import type { Encoded, ServedType } from "../catalog/served-type.ts";
-import { outlivesDeletion } from "../store/durable-changes.ts";
 import type { Asked, Commands, Content, Input, Output, RowId, Sent } from "./api.ts";
 import type { Handlers } from "./calls.ts";
 
@@ -127,9 +126,7 @@ async function remove(
   }
   // Without the site's setting, a running program's older value would take effect.
   for (const { topic, key = "" } of settings) {
-    const other = catalog.values
-      ?.judge(topic, key)
-      .find((each) => each.hasLiveSender && outlivesDeletion(catalog.plexus, topic, each.entry));
+    const other = catalog.valueOutlivingDeletion(topic, key);
     if (other === undefined) continue;
     throw new Error(
       `nothing was removed: ${stillPublished(topic, other.entry.sender, monitor.network)}`,
