@@ -5,6 +5,7 @@ import type { DownloadRequest } from "../../src/server/console/api.ts";
 import { formatCount } from "../../src/server/console/format.ts";
 import { fetchDownload } from "./client.ts";
 import { download } from "./controls.tsx";
+import { failureReasonOf } from "./failure-reason.ts";
 import { Icon } from "./icon.tsx";
 import { shownMs, status } from "./network.ts";
 import { actionError, actionNote } from "./notices.tsx";
@@ -38,7 +39,7 @@ interface SpreadsheetProps {
 }
 
 export function SpreadsheetButtons({ content, lines }: SpreadsheetProps): VNode {
-  const label = `Download each reading of ${content.columns ? "the plotted lines" : "this type"}`;
+  const label = `Download each reading of ${content.columns ? "the selection" : "this type"}`;
   const { isBusy, toggle } = useDownload();
   const save = (format: "xlsx" | "csv") => () => toggle({ format, ...content });
   return (
@@ -99,7 +100,7 @@ function useDownload(): { isBusy: boolean; toggle: (request: DownloadRequest) =>
       download(file.name, file.content);
       if (file.notes.length > 0) actionNote.value = { name: file.name, notes: file.notes };
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = failureReasonOf(error);
       if (!abort.aborted) actionError.value = `The download has failed: ${reason}`;
     }
     clearTimeout(timer);

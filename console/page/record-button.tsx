@@ -2,6 +2,7 @@
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 import { command } from "./client.ts";
+import { failureReasonOf } from "./failure-reason.ts";
 import { Icon } from "./icon.tsx";
 import { status } from "./network.ts";
 import { actionError } from "./notices.tsx";
@@ -10,6 +11,7 @@ export function RecordButton(): VNode | null {
   const isPending = useRef(false);
   if (status.value === undefined || status.value.isRecording) return null;
   const { recorder, recordRefusal } = status.value;
+  if (recordRefusal !== undefined) return null;
   const isRunning = recorder?.isRunning === true;
   const toggle = async (): Promise<void> => {
     if (isPending.current) return;
@@ -19,7 +21,7 @@ export function RecordButton(): VNode | null {
       const next = await command(isRunning ? "stopRecording" : "startRecording", {});
       if (status.value) status.value = { ...status.value, recorder: next };
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = failureReasonOf(error);
       actionError.value = reason.startsWith("cannot ")
         ? `C${reason.slice(1)}`
         : `Cannot ${isRunning ? "stop recording" : "record"}: ${reason}`;
@@ -27,7 +29,6 @@ export function RecordButton(): VNode | null {
     isPending.current = false;
   };
   const purpose = "Record the whole network into a file on the console's machine";
-  // A refused button stays clickable, because a phone shows no title.
   return (
     <button
       type="button"
@@ -35,8 +36,7 @@ export function RecordButton(): VNode | null {
       class="button"
       data-running={isRunning}
       aria-label={isRunning ? "Stop recording" : "Record"}
-      aria-disabled={recordRefusal !== undefined}
-      title={recordRefusal ?? (isRunning ? recorder.path : purpose)}
+      title={isRunning ? recorder.path : purpose}
       onClick={() => void toggle()}
     >
       <Icon name={isRunning ? "stop" : "record"} />

@@ -43,7 +43,7 @@ test("the demo shows tanks, a switch, a set-point, a request, a filled gap, a de
   });
   const setPoints = observer.state(SetPoint);
   const alerts: string[] = [];
-  observer.react(Alert, ({ text }) => void alerts.push(text));
+  observer.react(Alert, ({ tank, isTooWarm }) => void (isTooWarm && alerts.push(tank)));
 
   const options = ["--console", "--no-open", "--port", "0", "--via", via, "--kill-after", "9999"];
   const folder = dirname(temporaryPath("unused"));
@@ -73,6 +73,7 @@ test("the demo shows tanks, a switch, a set-point, a request, a filled gap, a de
   await press(tab, ".pages button:last-child");
   await expectText(tab, ".notices").toContain("misspells Temperature");
   await expectText(tab, "#type h1").toBe("Temperature");
+  expect(await tab.$("#record")).toBeNull();
   await expectText(tab, "#tab-panel").toMatch(/A.*°C.*B.*°C.*C.*°C.*D.*°C/s);
   await expectText(tab, "#why").toContain("panel listens to another name");
   await expectText(tab, "#map ul").toMatch(/shed \([\d.]+\/s\)/);
@@ -96,7 +97,7 @@ test("the demo shows tanks, a switch, a set-point, a request, a filled gap, a de
   // the network should not spend on waiting for the killed sensor.
   demo.kill("SIGUSR2");
   await expect.poll(() => temperatures.get("C")?.celsius, patiently).toBeGreaterThan(19.5);
-  await expect.poll(() => alerts, patiently).toContain("Tank C above 19.5 °C");
+  await expect.poll(() => alerts, patiently).toContain("C");
 
   await expect.poll(() => outageMs, patiently).toBeDefined();
   // The probe is offline for 12 s, so only its history has these readings.
@@ -108,7 +109,19 @@ test("the demo shows tanks, a switch, a set-point, a request, a filled gap, a de
   await expectText(tab, "#map .program.silent").toContain("shed");
   await expectText(tab, "#tab-panel").toMatch(/stale/i);
 
-  await expect.poll(() => temperatures.get("A")?.celsius, patiently).toBeGreaterThan(13);
+  await press(tab, ".pages button:first-child");
+  await press(tab, '[title="Remove values of Tank D"]');
+  await expectText(tab, "dialog").toContain("Humidity");
+  expect(await tab.$("dialog input")).toBeNull();
+  await press(tab, "dialog .go");
+  await tab.waitForSelector("dialog", { hidden: true });
+
+  // Tank A has no cooling, and tank C a set-point of 30 °C.
+  await expect.poll(() => alerts, { timeout: 120_000 }).toContain("A");
+  await expectText(tab, ".tiles").toMatch(/Tank A.*rose above.*Tank B.*Tank C.*rose above/s);
+  await press(tab, '[role="switch"][aria-checked="false"]');
+  await expectText(tab, ".tiles").toMatch(/^(?:(?!rose above).)*Tank B.*Tank C.*rose above/s);
+  await expectText(tab, "#problems").toMatch(/^1\sproblem$/);
   expect(output.match(/^.*(?:"shed"|silent).*$/gm)).toEqual([expect.stringContaining("Killed")]);
   const demoFolders = () => readdirSync(folder).filter((name) => name.startsWith("plexo-"));
   expect(demoFolders()).toHaveLength(1);
