@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 import type { Field, TypeDetail, ValueEntry } from "../../../src/server/console/api.ts";
 import { formatAge, formatClock, formatDuration } from "../../../src/server/console/format.ts";
+import { connection } from "../client.ts";
 import { Icon } from "../icon.tsx";
 import { shownMs } from "../network.ts";
 import { tokensOf } from "../panels/json-text.ts";
@@ -29,7 +30,10 @@ export function Card({ entry, index, detail, field }: Props): VNode {
   const position = key === undefined ? -1 : detail.keys.indexOf(key);
   const tint =
     lineTints.value.get(entry.name ?? key ?? senderName) ?? tintOf(position < 0 ? index : position);
-  const age = entry.isAgeUnknown ? "age unknown" : formatAge(shownMs.value - entry.timeMs);
+  // Without a connection, the page's clock stops.
+  const isConnected = connection.value === "open";
+  const knownAge = entry.isAgeUnknown ? "age unknown" : formatAge(shownMs.value - entry.timeMs);
+  const age = isConnected ? knownAge : "not connected";
   return (
     <div
       class={`card ${stale ? "is-stale" : ""} ${text.length + (unit?.length ?? 0) / 2 > 9 ? "is-long" : ""}`}
@@ -43,7 +47,7 @@ export function Card({ entry, index, detail, field }: Props): VNode {
         {stale && (
           <span class="stale-flag row push">
             <Icon name="clock" />
-            Stale for {formatDuration(shownMs.value - stale.sinceMs)}
+            {isConnected ? `Stale for ${formatDuration(shownMs.value - stale.sinceMs)}` : "Stale"}
           </span>
         )}
       </div>

@@ -35,7 +35,11 @@ test("a lost console is announced, and the URL of its restart brings the same vi
   await server.stop();
   await expectText(tab, ".notices", "The connection to the console is lost");
   await expectText(tab, ".moment", "Offline");
+  await expectTexts(tab, ".card p", ["cellar, not connected"]);
   await picture(tab, "lost");
+  await tab.locator("#save-csv").click();
+  await expectText(tab, ".notices", "The download has failed: the console cannot be reached");
+  await tab.locator(".notices ::-p-text(Dismiss)").click();
 
   const restarted = await startConsole(["--via", via], { defaults });
   await expectText(tab, ".notices", "restarted with a new token");
