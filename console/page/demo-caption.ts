@@ -1,10 +1,9 @@
-/** The brewery of `npm start` explains its staged faults, and chooses the first plot. Not a public interface. */
+/** The brewery of `npm start` explains its staged faults, and chooses the plot of a URL without a view. Not a public interface. */
 import { useEffect } from "preact/hooks";
 import { fieldsOf } from "../../src/server/catalog/device-states.ts";
 import { useQuery } from "./client.ts";
 import { types } from "./network.ts";
 import { shownPage } from "./selection.ts";
-import { parseCompared, view } from "./view.ts";
 
 const topic = "plexo.demo.Caption.json";
 
@@ -17,9 +16,11 @@ export function useDemoCaption(): string | undefined {
     isDemo && content?.kind === "json" ? content.json : "{}",
   );
   useEffect(() => {
-    if (!Array.isArray(plot) || view.ticked.value.length > 0) return;
-    view.ticked.value = plot.flatMap((row: unknown) => parseCompared(JSON.stringify(row)) ?? []);
-    view.span.value = "1m";
+    if (!Array.isArray(plot) || shownPage.value !== "overview" || location.hash !== "") return;
+    // The URL names the page, so that it still has a view after the user has cleared the selection.
+    const first = new URLSearchParams({ page: "overview", span: "1m" });
+    for (const row of plot) first.append("plot", JSON.stringify(row));
+    location.replace(`#${first.toString()}`);
   }, [Array.isArray(plot)]);
   return typeof text === "string" ? text.slice(0, 500) : undefined;
 }

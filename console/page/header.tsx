@@ -2,6 +2,7 @@ import type { VNode } from "preact";
 import { capitalize, formatNumber } from "../../src/server/console/format.ts";
 import { command, connection } from "./client.ts";
 import { download } from "./controls.tsx";
+import { failureReasonOf } from "./failure-reason.ts";
 import { Icon } from "./icon.tsx";
 import { status } from "./network.ts";
 import { actionError } from "./notices.tsx";
@@ -9,7 +10,7 @@ import { OverviewShortcuts } from "./overview/overview.tsx";
 import { RecordButton } from "./record-button.tsx";
 import { shownPage } from "./selection.ts";
 import { switchTheme, theme } from "./theme.ts";
-import { type Page, pages, view } from "./view.ts";
+import { pages, view } from "./view.ts";
 
 export function Header(): VNode {
   const themeLabel = `Switch to the ${theme.value === "dark" ? "light" : "dark"} theme`;
@@ -57,11 +58,6 @@ export function Header(): VNode {
 
 function Pages(): VNode | null {
   if (!status.value?.typeCount) return null;
-  const open = (page: Page): void => {
-    // The overview has no timeline that could end a pause.
-    if (page === "overview" && view.rangeMs.value === undefined) view.atMs.value = undefined;
-    view.page.value = page;
-  };
   return (
     <nav class="pages row" aria-label="Pages">
       {pages.map((page) => (
@@ -69,7 +65,7 @@ function Pages(): VNode | null {
           key={page}
           type="button"
           aria-current={page === shownPage.value && "page"}
-          onClick={() => open(page)}
+          onClick={() => (view.page.value = page)}
         >
           {capitalize(page)}
         </button>
@@ -142,7 +138,7 @@ function TypesButton(): VNode | null {
   const save = (): void => {
     command("code", {}).then(
       (code) => download("types.ts", code),
-      (error: unknown) => (actionError.value = `Cannot write types.ts. ${String(error)}`),
+      (error: unknown) => (actionError.value = `Cannot write types.ts: ${failureReasonOf(error)}`),
     );
   };
   return (

@@ -3,7 +3,7 @@ import { computed, effect, type ReadonlySignal, signal } from "@preact/signals";
 import type { TypeDetail } from "../../src/server/console/api.ts";
 import { liveMs, watch } from "./client.ts";
 import { status, types } from "./network.ts";
-import { type Compared, comparedMax, comparedText, type Page, view } from "./view.ts";
+import { type Compared, comparedMax, comparedText, type Page, showPresent, view } from "./view.ts";
 
 const probesMax = 8;
 /** Types appear one by one, so the choice may improve for this long, or until the user acts. */
@@ -70,6 +70,12 @@ export function chooseAutomatically(): void {
       }),
     );
     return () => stops.forEach((stop) => stop());
+  });
+  // The overview has no timeline, so only the chip of a plot's range can end a pause there.
+  effect(() => {
+    const isPast = view.rangeMs.value !== undefined || view.atMs.value !== undefined;
+    const hasChip = view.ticked.value.length > 0 && view.rangeMs.value !== undefined;
+    if (shownPage.value === "overview" && isPast && !hasChip) showPresent();
   });
   // These belong to a type, so the URL must name it.
   effect(() => {

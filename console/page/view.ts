@@ -109,6 +109,8 @@ export function visibleMs(): number {
 }
 
 let atMsBeforeRange: number | undefined;
+/** The range of the current entry in the browser's history. */
+let placeRangeMs: number | undefined;
 
 export function showRange(fromMs: number, toMs: number): void {
   if (view.rangeMs.value === undefined) atMsBeforeRange = view.atMs.value;
@@ -125,6 +127,13 @@ export function showSpan(span: Span = view.span.value): void {
       view.atMs.value = atMsBeforeRange;
     view.rangeMs.value = undefined;
     view.span.value = span;
+  });
+}
+
+/** Ends a range and a pause. It adds no entry to the browser's history, because the back button would then lead here again. */
+export function showPresent(): void {
+  batch(() => {
+    placeRangeMs = view.rangeMs.value = view.atMs.value = undefined;
   });
 }
 
@@ -185,17 +194,19 @@ export function mirrorViewInUrl(): void {
       if (location.hash === hash) history.replaceState(null, "", next);
     };
     clearTimeout(timer);
-    if (nextPlace !== place) history.pushState(null, "", next);
+    if (nextPlace !== place || view.rangeMs.value !== placeRangeMs)
+      history.pushState(null, "", next);
     // Browsers limit how often the URL may change, and scrubbing would exceed that.
     else timer = setTimeout(replace, 100);
     place = nextPlace;
+    placeRangeMs = view.rangeMs.value;
   });
 }
 
-/** The part of the view whose changes the back button undoes. */
+/** The back button undoes changes of this part of the view, and of the range. */
 function currentPlace(): string {
-  const { page, topic, key, tab, pane, rangeMs } = view;
-  return JSON.stringify([page.value, topic.value, key.value, tab.value, pane.value, rangeMs.value]);
+  const { page, topic, key, tab, pane } = view;
+  return JSON.stringify([page.value, topic.value, key.value, tab.value, pane.value]);
 }
 
 function read(): void {
@@ -215,6 +226,7 @@ function read(): void {
   view.limits.value = parseLimits(parameters.getAll("axis"));
   view.tickedLimits.value = parseLimits(parameters.getAll("plot-axis"));
   view.rangeMs.value = rangeMs >= rangeMsMin && rangeMs <= rangeMsMax ? rangeMs : undefined;
+  placeRangeMs = view.rangeMs.peek();
   view.tab.value = oneOf("tab", tabs);
   view.span.value = oneOf("span", spans);
   view.scope.value = oneOf("scope", scopes);
