@@ -1,6 +1,6 @@
 /** The heading and the tabs of the selected type. */
 import type { VNode } from "preact";
-import type { TypeDetail } from "../../src/server/console/api.ts";
+import type { NamedField, TypeDetail } from "../../src/server/console/api.ts";
 import { formatBytes, formatCount, formatRate } from "../../src/server/console/format.ts";
 import { Tabs } from "./controls.tsx";
 import { SpreadsheetButtons } from "./downloads.tsx";
@@ -23,7 +23,7 @@ const tabs = [
 
 export function TypeView({ detail }: { readonly detail: TypeDetail }): VNode {
   const [tab, key] = [view.tab.value, view.key.value];
-  const { columns, lines } = plottedFields.value;
+  const { columns = columnsOfKey(detail), lines } = plottedFields.value;
   const Content = contents[tab];
   return (
     <div id="type">
@@ -94,4 +94,12 @@ export function TypeView({ detail }: { readonly detail: TypeDetail }): VNode {
       </div>
     </div>
   );
+}
+
+/** The fields of the selected key, where no plot chooses among them. Undefined for the whole table. */
+function columnsOfKey({ topic, fields }: TypeDetail): readonly NamedField[] | undefined {
+  const [key, by] = [view.key.value, view.by.value];
+  if (key === undefined || fields.length === 0) return undefined;
+  const paths = new Set([...(by === undefined ? [] : [by]), ...fields.map(({ path }) => path)]);
+  return [...paths].map((field) => ({ topic, key, field, name: `${field || "value"} ${key}` }));
 }

@@ -3,7 +3,7 @@ import { readXlsx } from "hucre/xlsx";
 import { expect, test } from "vitest";
 import { useBrowser } from "../harness.ts";
 import { openConsole } from "./fixture.ts";
-import { download, expectTexts, expectTrue, sizes, Temperature } from "./page-steps.ts";
+import { download, expectText, expectTexts, expectTrue, sizes, Temperature } from "./page-steps.ts";
 
 const browser = useBrowser("chromium");
 
@@ -34,6 +34,25 @@ test("the downloads of a selected key have only its line, and a limited axis sur
   const rows = xlsx.sheets[0]?.rows ?? [];
   expect(rows[0]?.slice(1)).toEqual(["celsius A (°C)"]);
   expect(rows.at(-2)).toEqual([expect.any(Date), 25.5]);
+});
+
+test("the selected key applies to the readings of every tab, and of split lines", async () => {
+  const { tab, program } = await openConsole(browser);
+  await tab.setViewport(sizes.desktop);
+  const cellar = await program("cellar");
+  await cellar.transmit(Temperature, { tank: "A", celsius: 25.5, litres: 700 });
+  await cellar.transmit(Temperature, { tank: "B", celsius: 18.5, litres: 700 });
+  await expectText(tab, "#tab-panel", /25\.5.*18\.5/);
+  for (const [part, shown] of [
+    ["tab=messages", ".messages"],
+    ["by=tank", ".plot-split"],
+  ]) {
+    await tab.evaluate(`location.hash = "topic=${Temperature.name}&key=A&${part}"`);
+    await tab.waitForSelector(shown);
+    const csv = readFileSync(await download(tab, "#save-csv", /\.csv$/), "utf8");
+    expect(csv).toContain(",25.5,");
+    expect(csv).not.toContain(",18.5,");
+  }
 });
 
 test("a plot asks only for the chosen span, and a new type fills its width", async () => {
