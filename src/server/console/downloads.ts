@@ -91,7 +91,7 @@ export class Downloads {
     const topics = selected ?? (topic === undefined ? undefined : [topic]);
     const span = spanOf(request, this.#source.span(lines !== undefined));
     const stem = topics?.length === 1 ? safeNameOf(topics.join()) : "plexo";
-    const name = `${stem}-${stampOf(span.fromMs, timeZone)}.${format}`;
+    const name = `${stem}${lines ? "-plot" : ""}-${stampOf(span.fromMs, timeZone)}.${format}`;
     const path = join(folder, name);
     const open: Open = (plot) => this.#source.events(span, topics, lines && plot);
     const reading = new Reading(open, topics, signal, lines !== undefined);

@@ -60,8 +60,7 @@ test("a read-only console downloads the visible span, in the browser's time zone
   const cellar = await program("cellar");
   await cellar.transmit(Temperature, reading(11.4));
   await expectText(tab, "#tab-panel", "11.4");
-  await tab.click("#record");
-  await expectText(tab, ".notices", "Cannot record: the console was started with --read-only");
+  await expectTexts(tab, "#record", []);
   const { nowMs } = await server.call("status", {});
   await tab.evaluate(`location.hash = "at=${Math.ceil(nowMs)}"`);
   await expectText(tab, ".moment", "Paused");
@@ -96,6 +95,7 @@ test("a recording can be scrubbed, played and exported", async () => {
   await tab.locator('[aria-label="Span"] button:first-child').click();
   await expectText(tab, "#save-span", "Save this minute");
   await download(tab, "#save-span", /^plexo-2027-01-15-172600\.mcap$/);
+  await download(tab, "#save-xlsx", /^Temperature-plot-2027-01-15-172600\.xlsx$/);
   const xlsx = await download(tab, "#save-readings", /^Temperature-2027-01-15-172600\.xlsx$/);
   const [headings = [], ...rows] = (await readXlsx(readFileSync(xlsx))).sheets[0]?.rows ?? [];
   const column = headings.findIndex((heading) => String(heading).includes("°C"));
