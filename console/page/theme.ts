@@ -2,6 +2,8 @@
 import { computed, effect, type ReadonlySignal, signal } from "@preact/signals";
 
 const storageKey = "plexo-theme";
+/** One for each row that the overview can plot. */
+const tintCount = 12;
 const darkQuery = matchMedia("(prefers-color-scheme: dark)");
 const system = signal(darkQuery.matches ? "dark" : "light");
 const chosen = signal<string | null>(null);
@@ -34,7 +36,7 @@ export function switchTheme(): void {
 
 /** The name of the CSS variable for the line with this index. */
 export function tintOf(index: number): string {
-  return `--tint-${index % 8}`;
+  return `--tint-${index % tintCount}`;
 }
 
 /** A canvas understands neither variables nor `light-dark()`. */

@@ -20,8 +20,12 @@ export function usePlotSide(
       last !== undefined &&
       last.row.getBoundingClientRect().bottom > scroller.getBoundingClientRect().bottom;
     scroller.dataset["plot"] = hasPlot && isCovered ? "above" : "below";
-    if (last?.row.isConnected) scroller.scrollTop += topOf(last.row) - last.top;
+    if (!last?.row.isConnected) return;
+    scroller.scrollTop += topOf(last.row) - last.top;
+    // On a low screen, the plot takes more than half of the height.
+    if (topOf(last.row) < topOf(scroller)) last.row.scrollIntoView({ block: "nearest" });
   }, [hasPlot]);
+  useLayoutEffect(() => (cards.current ? keepFocusInView(cards.current) : undefined), []);
   return ({ target }) => {
     const row = (target as Element).closest(".tile-row > label");
     if (row === null) return;
@@ -29,6 +33,19 @@ export function usePlotSide(
     // Only the render that follows may use this position, because the user may scroll afterwards.
     requestAnimationFrame(() => (toggled.current = undefined));
   };
+}
+
+/** The plot grows with its lanes, and must not cover the row that has just added one. */
+function keepFocusInView(scroller: HTMLElement): () => void {
+  let lastHeight = scroller.clientHeight;
+  const observer = new ResizeObserver(() => {
+    const row = scroller.querySelector(".tile-row > label:focus-within");
+    const offset = row === null ? -1 : topOf(row) - topOf(scroller);
+    if (offset >= 0 && offset < lastHeight) row?.scrollIntoView({ block: "nearest" });
+    lastHeight = scroller.clientHeight;
+  });
+  observer.observe(scroller);
+  return () => observer.disconnect();
 }
 
 function topOf(element: Element): number {

@@ -216,7 +216,7 @@ function layOut(
   const groups = [...new Set(traces.map(({ scale }) => scale))].map((scale) => {
     const members = traces.filter((trace) => trace.scale === scale);
     const { states, unit, path } = members[0]?.field ?? {};
-    const least = labelPixels * Math.max(members.length, Math.min(10, states?.length ?? 4) + 1);
+    const least = labelPixels * Math.max(members.length, Math.min(10, states?.length ?? 2) + 1);
     return { scale, members, states, unit, path, least, weight: states ? 1 : 5 };
   });
   const heightMin = groups.reduce((sum, { least }) => sum + titlePixels + least, axisPixels);
