@@ -3,6 +3,7 @@ import { signal } from "@preact/signals";
 
 type Kind = "file" | "clock" | "lost" | "thinning" | "recorder" | `demo-${string}`;
 
+const storagePrefix = "plexo-dismissed-";
 const inPage = signal<Partial<Record<Kind, string>>>({});
 
 /** @param state Identifies what the notice says now. */
@@ -23,6 +24,12 @@ export function dismiss(kind: Kind, state: string): void {
   }
 }
 
+/** The stored states name files, so a logout removes them. Throws if storage is disabled. */
+export function forgetDismissed(): void {
+  for (const key of Object.keys(localStorage))
+    if (key.startsWith(storagePrefix)) localStorage.removeItem(key);
+}
+
 function storageKeyOf(kind: Kind): string {
-  return `plexo-dismissed-${kind}`;
+  return `${storagePrefix}${kind}`;
 }

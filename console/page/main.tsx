@@ -7,9 +7,11 @@ import { watchNetwork } from "./network.ts";
 import { runPlayback } from "./playback.ts";
 import { chooseAutomatically } from "./selection.ts";
 import { applyTheme } from "./theme.ts";
+import { restoreToken } from "./token.ts";
 import { mirrorViewInUrl } from "./view.ts";
 
 applyTheme();
+restoreToken();
 mirrorViewInUrl();
 watchNetwork();
 chooseAutomatically();
