@@ -9,12 +9,14 @@ import type {
   Queries,
   Result,
 } from "../../src/server/console/api.ts";
-import { token } from "./token.ts";
+import { setToken, token } from "./token.ts";
 
 /** The interval for values that should look live. */
 export const liveMs = 100;
 const retryMs = 1000;
 const timeoutMs = 10_000;
+/** Well above the time for which the server lets a command wait. */
+const commandTimeoutMs = 30_000;
 /** A query this close to its time joins the request, which keeps the intervals in step. */
 const earlyMs = 50;
 const callsMax = 32;
@@ -34,6 +36,8 @@ interface Watch {
 }
 
 const watches = new Set<Watch>();
+/** The commands that wait for their replies. */
+const commands = new Set<AbortController>();
 let timer: ReturnType<typeof setTimeout> | undefined;
 let isPolling = false;
 let notBeforeMs = 0;
@@ -99,16 +103,60 @@ export function useQuery<Name extends keyof Queries>(
   return isEnabled ? output : undefined;
 }
 
-/** Runs a command, or a query once. Rejects with the server's error. */
+/** The server's reply is missing, so the command may or may not have run. */
+export class NoReplyError extends Error {}
+
+/** The server's reply is an error. */
+export class CommandError extends Error {
+  readonly refusedFields: Output<"check">;
+
+  constructor(message: string, refusedFields: Output<"check"> = []) {
+    super(message);
+    this.refusedFields = refusedFields;
+  }
+}
+
+/** Runs a command, or a query once. Rejects with a `CommandError` or a `NoReplyError`. */
 export async function command<Name extends keyof Api>(
   name: Name,
   input: Input<Name>,
 ): Promise<Output<Name>> {
-  const [result] = await post([{ name, input }]);
-  if (result === undefined) throw new Error("The console sent no result.");
-  if ("error" in result) throw new Error(result.error);
-  // The server answers each call with the output of its name.
-  return result.output as Output<Name>;
+  const abort = new AbortController();
+  const deadline = setTimeout(() => abort.abort(), commandTimeoutMs);
+  commands.add(abort);
+  try {
+    const response = await send("api", [{ name, input }], abort.signal);
+    // A proxy reports its own lost connection with such a status.
+    if (response.status >= 500) throw new Error(`the status is ${response.status}`);
+    const [result] = await resultsOf(response, 1);
+    if (result === undefined) throw new Error("the reply has no result");
+    if ("error" in result) throw new CommandError(result.error, result.refusedFields);
+    // The server answers each call with the output of its name.
+    return result.output as Output<Name>;
+  } catch (cause) {
+    if (cause instanceof CommandError) throw cause;
+    throw new NoReplyError("the console did not reply", { cause });
+  } finally {
+    clearTimeout(deadline);
+    commands.delete(abort);
+  }
+}
+
+/** Adopts a token only if the server accepts it. Resolves with the reason if it does not. */
+export async function logIn(text: string): Promise<string | undefined> {
+  try {
+    const calls = [{ name: "status", input: {} }];
+    const response = await send("api", calls, AbortSignal.timeout(timeoutMs), text);
+    if (!response.ok) return `The console replied with the status ${response.status}.`;
+  } catch (error) {
+    return error instanceof RefusedError
+      ? "This token is not valid."
+      : "The console does not respond.";
+  }
+  setToken(text);
+  // The token may be the one that was refused earlier.
+  resumePolling();
+  return undefined;
 }
 
 /** Rejects with the server's error. A link could not send the token, so the page fetches the file. */
@@ -127,12 +175,14 @@ export async function fetchDownload(
 
 export function startPolling(): void {
   document.addEventListener("visibilitychange", schedule);
-  token.subscribe(() => {
-    notBeforeMs = 0;
-    if (token.peek() === undefined) connection.value = "refused";
-    else if (connection.peek() === "refused") connection.value = "opening";
-    schedule();
-  });
+  token.subscribe(resumePolling);
+}
+
+function resumePolling(): void {
+  notBeforeMs = 0;
+  if (token.peek() === undefined) connection.value = "refused";
+  else if (connection.peek() === "refused") connection.value = "opening";
+  schedule();
 }
 
 function schedule(): void {
@@ -157,11 +207,13 @@ async function poll(): Promise<void> {
   isPolling = true;
   const usedToken = token.peek();
   const calls = due.map(({ name, input }) => ({ name, input: input() }));
-  const results = await post(calls, AbortSignal.timeout(timeoutMs)).catch((error: unknown) => {
+  const results = await post(calls).catch((error: unknown) => {
     for (const entry of due) entry.dueMs = 0;
     if (token.peek() !== usedToken) return;
     connection.value = error instanceof RefusedError ? "refused" : "lost";
     notBeforeMs = performance.now() + retryMs;
+    // On a dead link, the browser would wait for minutes, and might still deliver the command then.
+    if (!(error instanceof RefusedError)) for (const abort of commands) abort.abort();
   });
   isPolling = false;
   if (results !== undefined) {
@@ -183,24 +235,32 @@ function deliver(due: readonly Watch[], results: readonly Result[]): void {
   queryError.value = [...watches].find((entry) => entry.error !== undefined)?.error;
 }
 
-class RefusedError extends Error {}
+class RefusedError extends CommandError {}
 
-async function send(path: string, body: unknown, abort?: AbortSignal): Promise<Response> {
+async function send(
+  path: string,
+  body: unknown,
+  abort: AbortSignal,
+  bearer: string = token.peek() ?? "",
+): Promise<Response> {
   const response = await fetch(path, {
     method: "POST",
-    headers: { authorization: `Bearer ${token.peek() ?? ""}`, "content-type": "application/json" },
+    headers: { authorization: `Bearer ${bearer}`, "content-type": "application/json" },
     body: JSON.stringify(body),
-    signal: abort ?? null,
+    signal: abort,
   });
   if (response.status === 401) throw new RefusedError("The console refused this page's token.");
   return response;
 }
 
-async function post(calls: readonly unknown[], abort?: AbortSignal): Promise<readonly Result[]> {
-  const response = await send("api", calls, abort);
+async function post(calls: readonly unknown[]): Promise<readonly Result[]> {
+  return await resultsOf(await send("api", calls, AbortSignal.timeout(timeoutMs)), calls.length);
+}
+
+async function resultsOf(response: Response, callCount: number): Promise<readonly Result[]> {
   if (!response.ok) {
     const error = `${response.status} ${await response.text()}`;
-    return calls.map(() => ({ error }));
+    return Array.from({ length: callCount }, () => ({ error }));
   }
   // The server is ours, and follows api.ts.
   return (await response.json()) as Result[];

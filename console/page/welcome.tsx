@@ -1,11 +1,11 @@
 /** What the page shows before there is a type to show. */
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
-import { connection } from "./client.ts";
+import { useId, useState } from "preact/hooks";
+import { connection, logIn } from "./client.ts";
 import { CopyButton } from "./controls.tsx";
 import { Icon } from "./icon.tsx";
 import { status } from "./network.ts";
-import { setToken, token } from "./token.ts";
+import { headerTextOf, token } from "./token.ts";
 
 const programFor = (url: string): string => `import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
@@ -79,18 +79,24 @@ export function NoAccess(): VNode {
 
 export function TokenForm(): VNode {
   const [text, setText] = useState("");
-  const submit = (event: Event): void => {
+  const [problem, setProblem] = useState<string | undefined>(undefined);
+  const problemId = useId();
+  const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    setToken(new URLSearchParams(/token=[^&\s]+/.exec(text)?.[0]).get("token") ?? text.trim());
+    const inUrl = new URLSearchParams(/token=[^&\s]+/.exec(text)?.[0]).get("token");
+    setProblem(undefined);
+    setProblem(await logIn(headerTextOf(inUrl ?? text.trim())));
   };
   return (
-    <form class="token row" onSubmit={submit}>
+    <form class="token row" onSubmit={(event) => void submit(event)}>
       <span class="box row">
         <input
           aria-label="URL or token"
           placeholder="URL or token"
           autocomplete="off"
           required
+          aria-invalid={problem !== undefined}
+          aria-describedby={problemId}
           value={text}
           onInput={(event) => setText(event.currentTarget.value)}
         />
@@ -98,6 +104,11 @@ export function TokenForm(): VNode {
       <button type="submit" class="button go">
         Connect
       </button>
+      {problem !== undefined && (
+        <p id={problemId} role="alert">
+          {problem}
+        </p>
+      )}
     </form>
   );
 }

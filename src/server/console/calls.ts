@@ -1,5 +1,6 @@
 /** Validates the calls of the API, and runs them. */
 
+import { Rejection } from "../catalog/rejection.ts";
 import type {
   Api,
   Call,
@@ -153,6 +154,8 @@ export async function runCall(handlers: Handlers, call: unknown): Promise<Result
   try {
     return { output: await handlers[callName](input as never) };
   } catch (error) {
+    if (error instanceof Rejection && error.errors !== undefined)
+      return { error: error.message, refusedFields: error.errors };
     return { error: error instanceof Error ? error.message : String(error) };
   }
 }
