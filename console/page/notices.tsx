@@ -13,6 +13,7 @@ import { useDemoCaption } from "./demo-caption.ts";
 import { dismiss, isDismissed } from "./dismissed.ts";
 import { Icon, type IconName } from "./icon.tsx";
 import { status } from "./network.ts";
+import { dismissOutcome, noticedOutcomes } from "./outcomes.tsx";
 import { shownPage } from "./selection.ts";
 import { TokenForm } from "./welcome.tsx";
 
@@ -52,6 +53,7 @@ export function Notices(): VNode {
           Paste the URL that it printed. Your view stays.
         </Notice>
       )}
+      <OutcomeNotices />
       {isOpen &&
         current?.troubles.map((trouble) => (
           <Notice key={trouble} isWrong title="A transport is failing.">
@@ -114,6 +116,23 @@ export function Notices(): VNode {
         </Notice>
       )}
     </section>
+  );
+}
+
+function OutcomeNotices(): VNode {
+  return (
+    <div class="outcome-notices">
+      {noticedOutcomes().map((outcome) => (
+        <Notice
+          key={outcome}
+          isWrong
+          title={`${outcome.action.title} (${formatClock(outcome.timeMs)}).`}
+          action={<Dismiss onClick={() => dismissOutcome(outcome)} />}
+        >
+          {outcome.text}
+        </Notice>
+      ))}
+    </div>
   );
 }
 

@@ -1,9 +1,14 @@
 /** Changes one number of a durable value, and leaves its other fields as they are. */
 import type { VNode } from "preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useId, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { OverviewRow } from "../../../src/server/console/api.ts";
-import { command, hurry } from "../client.ts";
+import { CommandError, command, hurry } from "../client.ts";
+import { RowOutcome, useAttempts, warningOf } from "../outcomes.tsx";
 import { tokensOf } from "../panels/json-text.ts";
+import { type Shape, shapeOf } from "../panels/schema/shape.ts";
+import { pointerOf, problemTextsOf, readNumber, sentenceOf } from "../panels/send/draft.ts";
+import { numberInputModeOf } from "../panels/send/fields.tsx";
+import { comparedText } from "../view.ts";
 
 interface Props {
   readonly row: OverviewRow;
@@ -11,14 +16,11 @@ interface Props {
   readonly label: string;
 }
 
-export function NumberEditor({
-  row: { topic, key, field, unit, durableSchema },
-  json,
-  label,
-}: Props): VNode | null {
+export function NumberEditor({ row, json, label }: Props): VNode | null {
+  const { topic, key, field, unit, durableSchema } = row;
   const [draft, setDraft] = useState<string | undefined>(undefined);
-  const [problem, setProblem] = useState<string | undefined>(undefined);
-  const [isSaving, setSaving] = useState(false);
+  const { isBusy, outcome, run, acknowledge } = useAttempts();
+  const outcomeId = useId();
   const input = useRef<HTMLInputElement>(null);
   const button = useRef<HTMLButtonElement>(null);
   const isOpen = draft !== undefined;
@@ -26,34 +28,50 @@ export function NumberEditor({
     input.current?.focus();
     input.current?.select();
   }, [isOpen]);
+  const range = useMemo(
+    () => (isOpen ? rangeAt(shapeOf(durableSchema ?? ""), pointerOfField(field)) : undefined),
+    [isOpen, durableSchema, field],
+  );
   const tokens = tokensOf(json);
   const token = tokens.find(({ kind, path }) => kind === "value" && path === field);
   if (token === undefined) return null;
 
-  const close = (warning?: string): void => {
+  const cancel = (): void => {
     setDraft(undefined);
-    setProblem(warning);
+    acknowledge();
     button.current?.focus();
   };
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const number = numberOf(draft ?? "");
-    if (number === undefined) return setProblem("Enter a number, such as 9.5 or 1200.");
-    const changed = tokens.map((each) => (each === token ? number : each.text)).join("");
-    setSaving(true);
-    try {
-      const sent = await command("send", {
-        topic,
-        json: changed,
-        ...(key !== undefined && { key }),
-        ...(durableSchema !== undefined && { schema: durableSchema }),
-      });
-      close(sent.warnings?.join("; "));
-      hurry("overview");
-    } catch (error) {
-      setProblem(error instanceof Error ? error.message : String(error));
-    }
-    setSaving(false);
+    if (isBusy) return;
+    // After a refusal, the user corrects the number, and a phone must keep its keyboard.
+    input.current?.focus();
+    const typed = draft?.trim() ?? "";
+    const change = {
+      control: `change ${comparedText(row)}`,
+      title: `Change ${label}${typed && ` to ${typed} ${unit ?? ""}`}`.trim(),
+      doubt: "The value may not be saved.",
+    };
+    await run(change, async () => {
+      const number = readNumber(typed);
+      if (typeof number !== "string")
+        return { kind: "failed", text: `Not saved. ${number.problem}` };
+      try {
+        const sent = await command("send", {
+          topic,
+          json: tokens.map((each) => (each === token ? number : each.text)).join(""),
+          ...(key !== undefined && { key }),
+          ...(durableSchema !== undefined && { schema: durableSchema }),
+        });
+        if (input.current?.form?.contains(document.activeElement)) button.current?.focus();
+        setDraft(undefined);
+        hurry("overview");
+        return warningOf("Saved", sent.warnings);
+      } catch (error) {
+        if (!(error instanceof CommandError) || error.refusedFields.length === 0) throw error;
+        return { kind: "failed", text: `Not saved. ${refusalOf(error, row)}` };
+      }
+    });
   };
   const action = isOpen ? "Cancel" : "Change";
   return (
@@ -63,7 +81,7 @@ export function NumberEditor({
         type="button"
         class="button"
         aria-label={`${action} ${label}`}
-        onClick={() => (isOpen ? close() : setDraft(token.text))}
+        onClick={() => (isOpen ? cancel() : setDraft(token.text))}
       >
         {action}
       </button>
@@ -73,29 +91,44 @@ export function NumberEditor({
             <input
               ref={input}
               aria-label={label}
+              aria-invalid={outcome?.kind === "failed"}
+              aria-describedby={outcome && outcomeId}
+              inputMode={numberInputModeOf(range)}
+              autocomplete="off"
               enterkeyhint="send"
               value={draft}
               onInput={(event) => setDraft(event.currentTarget.value)}
-              onKeyDown={(event) => event.key === "Escape" && close()}
+              onKeyDown={(event) => event.key === "Escape" && cancel()}
             />
             <span class="faint">{unit}</span>
           </span>
-          <button type="submit" class="button go" disabled={isSaving}>
+          <button type="submit" class="button go" aria-disabled={isBusy}>
             Save
           </button>
         </form>
       )}
-      {problem !== undefined && (
-        <p class="tile-warning" role="alert">
-          {problem}
-        </p>
-      )}
+      <RowOutcome id={outcomeId} outcome={outcome} hasForm={isOpen} />
     </>
   );
 }
 
-/** Returns JSON. A decimal comma is accepted, except in `1,200`, which is ambiguous. */
-function numberOf(draft: string): string | undefined {
-  const text = draft.trim().replace(/,(?!\d{3}$)/, ".");
-  return /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d{1,2})?$/i.test(text) ? text : undefined;
+/** Names only the other fields, since the text stands below the row's own. */
+function refusalOf({ refusedFields }: CommandError, { field, unit }: OverviewRow): string {
+  const problems = refusedFields.map(({ pointer, detail }): [string, string] =>
+    pointer === pointerOfField(field)
+      ? ["", sentenceOf(detail, unit)]
+      : [pointer, sentenceOf(detail)],
+  );
+  return problemTextsOf(problems).join(" ");
+}
+
+/** @param field Such as `cone.depth`. A dot within a name is doubled. */
+function pointerOfField(field: string): string {
+  const names = field.match(/(?:[^.]|\.\.)+/g) ?? [];
+  return pointerOf(names.map((name) => name.replaceAll("..", ".")));
+}
+
+function rangeAt(shape: Shape | undefined, pointer: string): string | undefined {
+  if (shape === undefined || pointerOf(shape.path) === pointer) return shape?.range;
+  return shape.children.map((child) => rangeAt(child, pointer)).find(Boolean);
 }

@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { NamedValue, OverviewCard, RowId } from "../../../src/server/console/api.ts";
 import { command, hurry } from "../client.ts";
+import { OutcomeText, useAttempts } from "../outcomes.tsx";
 import { view } from "../view.ts";
 
 interface Props {
@@ -11,12 +12,11 @@ interface Props {
   readonly onClose: (isRemoved: boolean) => void;
 }
 
-export function RemoveDialog({ card: { title, removal }, onClose }: Props): VNode {
+export function RemoveDialog({ card: { id, title, removal }, onClose }: Props): VNode {
   const { stale = [], fallbacks = [], settings = [] } = removal ?? {};
   const unused = [...stale, ...fallbacks];
   const [chosen, setChosen] = useState<readonly NamedValue[]>([]);
-  const [problem, setProblem] = useState<string | undefined>(undefined);
-  const [isBusy, setBusy] = useState(false);
+  const { isBusy, outcome, run, acknowledge } = useAttempts();
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => dialog.current?.showModal(), []);
 
@@ -27,16 +27,17 @@ export function RemoveDialog({ card: { title, removal }, onClose }: Props): VNod
   const remove = async (): Promise<void> => {
     // A disabled button would lose the focus.
     if (isBusy) return;
-    setBusy(true);
-    setProblem(undefined);
-    try {
+    const action = {
+      control: `remove ${id}`,
+      title: `Remove values of ${title || "a card"}`,
+      doubt: "The values may not be removed.",
+    };
+    await run(action, async () => {
       await command("remove", { stale: unused.map(idOf), settings: chosen.map(idOf) });
       untick([...stale, ...chosen]);
       dialog.current?.close("removed");
-    } catch (error) {
-      setProblem(error instanceof Error ? error.message : String(error));
-    }
-    setBusy(false);
+      return undefined;
+    });
     hurry("overview");
   };
   return (
@@ -45,7 +46,10 @@ export function RemoveDialog({ card: { title, removal }, onClose }: Props): VNod
       class="tile remove-dialog"
       aria-labelledby="remove-title"
       onCancel={(event) => isBusy && event.preventDefault()}
-      onClose={(event) => onClose(event.currentTarget.returnValue === "removed")}
+      onClose={(event) => {
+        acknowledge();
+        onClose(event.currentTarget.returnValue === "removed");
+      }}
     >
       <h2 id="remove-title">Remove from {title || "this card"}?</h2>
       {stale.length > 0 && (
@@ -88,7 +92,7 @@ export function RemoveDialog({ card: { title, removal }, onClose }: Props): VNod
           <p class="faint">Programs that use a deleted setting lose it too.</p>
         </div>
       )}
-      {problem !== undefined && <p role="alert">{problem}</p>}
+      {outcome && <OutcomeText outcome={outcome} class="wrong-ink" />}
       <div class="row">
         <button
           type="button"

@@ -3,6 +3,8 @@ import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { OverviewRow, SwitchCommand } from "../../../src/server/console/api.ts";
 import { command as call, hurry } from "../client.ts";
+import { dismissOutcome, RowOutcome, useAttempts, warningOf } from "../outcomes.tsx";
+import { comparedText } from "../view.ts";
 
 interface Props {
   readonly row: OverviewRow;
@@ -14,21 +16,32 @@ interface Props {
 const reportDelaysMs = [0, 150, 400];
 
 export function Switch({ row, command, label }: Props): VNode {
-  const [attempt, setAttempt] = useState<{ isOn: boolean; outcome: string } | undefined>(undefined);
+  const { isBusy, outcome, run } = useAttempts();
+  /** The position that the user has asked for, until the device reports it. */
+  const [wanted, setWanted] = useState<boolean | undefined>(undefined);
   const reported = row.stale === undefined ? row.isOn : undefined;
-  const isPending = attempt !== undefined && attempt.isOn !== reported;
+  const isConfirmed = wanted !== undefined && wanted === reported;
   useEffect(() => {
-    if (!isPending) setAttempt(undefined);
-  }, [isPending, attempt]);
+    if (!isConfirmed || isBusy) return;
+    setWanted(undefined);
+    // A warning doubts the delivery, which the device has now confirmed.
+    if (outcome?.kind === "warning") dismissOutcome(outcome);
+  }, [isConfirmed, isBusy]);
   const send = async (isOn: boolean): Promise<void> => {
     const json = JSON.stringify({ ...command.target, [row.field]: isOn });
-    const sending = { isOn, outcome: "sending…" };
-    setAttempt(sending);
-    const outcome = await call("send", { topic: command.topic, json }).then(
-      () => `asked to switch ${isOn ? "on" : "off"}; the device has not confirmed it`,
-      (error: unknown) => (error instanceof Error ? error.message : String(error)),
-    );
-    setAttempt((latest) => (latest === sending ? { isOn, outcome } : latest));
+    const action = {
+      control: `switch ${comparedText(row)}`,
+      title: `Switch ${label} ${isOn ? "on" : "off"}`,
+      doubt: "The device may or may not have switched.",
+    };
+    setWanted(isOn);
+    await run(action, async () => {
+      const sent = await call("send", { topic: command.topic, json }).catch((error: unknown) => {
+        setWanted(undefined);
+        throw error;
+      });
+      return warningOf("Sent", sent.warnings);
+    });
     for (const delayMs of reportDelaysMs) setTimeout(() => hurry("overview"), delayMs);
   };
   return (
@@ -53,11 +66,14 @@ export function Switch({ row, command, label }: Props): VNode {
           onClick={() => void send(!reported)}
         />
       )}
-      {isPending && (
+      {wanted !== undefined && !isConfirmed && (
         <p class="tile-warning" role="status">
-          {attempt.outcome}
+          {isBusy
+            ? "sending…"
+            : `asked to switch ${wanted ? "on" : "off"}; the device has not confirmed it`}
         </p>
       )}
+      <RowOutcome outcome={outcome} />
     </>
   );
 }

@@ -6,7 +6,7 @@ import { snippetsOf } from "./code/snippets.ts";
 import { compact, indented } from "./json-text.ts";
 import { differenceOf } from "./messages/difference.ts";
 import { shapeOf } from "./schema/shape.ts";
-import { draftOf, jsonOf } from "./send/draft.ts";
+import { draftOf, jsonOf, readNumber } from "./send/draft.ts";
 import { runsOf } from "./why/near-miss.ts";
 
 const schema = JSON.stringify(
@@ -54,6 +54,27 @@ test.each(['{"id":1,"other":2}', '{"id":"1"}', '{"id":1,"a/b":""}', '{"a/b":"\\n
   "a form refuses %s, which it would change",
   (json) => expect(draftOf(shape, json)).toBeUndefined(),
 );
+
+test.each([
+  [".5", "0.5"],
+  ["5.", "5"],
+  ["+5", "5"],
+  ["05", "5"],
+  [",5", "0.5"],
+  ["5,", "5"],
+  ["-0,125", "-0.125"],
+  ["1013,250", "1013.250"],
+  ["1,0480", "1.0480"],
+  ["1,048", { problem: "1,048 is ambiguous. Enter 1048 or 1,0480." }],
+  ["10,000", { problem: "10,000 is ambiguous. Enter 10000 or 10." }],
+  ["-1,500", { problem: "-1,500 is ambiguous. Enter -1500 or -1,5." }],
+  ...[".", "-", "e5", "1.500,5", "1,2,3", "9 5", "+-5"].map((text) => [
+    text,
+    { problem: "Enter a number, such as 12.5." },
+  ]),
+])("the typed number %s is read as %j", (text, expected) => {
+  expect(readNumber(text)).toEqual(expected);
+});
 
 test("a number may be typed loosely, but not with an ambiguous comma", () => {
   const read = (text) => jsonOf(shape, new Map([["/id", text]]));

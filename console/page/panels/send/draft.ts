@@ -41,19 +41,38 @@ export function jsonOf(root: Shape, draft: Draft): { json: string; problems: Pro
 function readControl({ kind }: Shape, text: string): string | { readonly problem: string } {
   if (kind === "string") return JSON.stringify(text);
   if (text.trim() === "") return { problem: kind === "choice" ? "Choose one." : "Enter a value." };
-  if (kind === "number" || kind === "integer") {
-    const number = text
-      .trim()
-      .replace(/^−/, "-")
-      // 1,500 stays refused, because it means different numbers in different countries.
-      .replace(/,(?!\d{3}$)/, ".")
-      .replace(/^\+(?=[\d.])/, "")
-      .replace(/^(-?)\./, "$10.")
-      .replace(/^(-?)0+(?=\d)/, "$1");
-    const isNumber = /^-?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i.test(number) && Number.isFinite(+number);
-    return isNumber ? number : { problem: "Enter a number, such as 12.5." };
-  }
+  if (kind === "number" || kind === "integer") return readNumber(text);
   return syntaxErrorOf(text) === undefined ? compact(text) : { problem: "Enter valid JSON." };
+}
+
+/** Returns the JSON of a number as people type it, such as `.5`, `+5`, `05` or `9,5`. */
+export function readNumber(typed: string): string | { readonly problem: string } {
+  const text = typed.trim().replace(/^−/, "-");
+  // 1,500 means different numbers in different countries. A phone's keypad may have no point.
+  if (/^[+-]?0*[1-9]\d{0,2},\d{3}$/.test(text)) {
+    const decimal = text.endsWith("0") ? text.replace(/,?0+$/, "") : `${text}0`;
+    return { problem: `${text} is ambiguous. Enter ${text.replace(",", "")} or ${decimal}.` };
+  }
+  const [, sign, whole = "", fraction = "", exponent = ""] =
+    /^([+-]?)(\d*)(?:[.,](\d*))?(e[+-]?\d+)?$/i.exec(text) ?? [];
+  const digits = `${whole.replace(/^0+/, "") || "0"}${fraction && `.${fraction}`}`;
+  const json = `${sign === "-" ? "-" : ""}${digits}${exponent}`;
+  const isNumber = whole + fraction !== "" && Number.isFinite(Number(json));
+  return isNumber ? json : { problem: "Enter a number, such as 12.5." };
+}
+
+/** @param detail The server's reason for refusing a field, such as `must be at most 30`. */
+export function sentenceOf(detail: string, unit?: string): string {
+  const text = detail.replace(/^is (?:refused: )?/, "").replace(/\.$/, "");
+  const suffix = unit !== undefined && /^must be .*\d$/.test(text) ? ` ${unit}` : "";
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}${suffix}.`;
+}
+
+/** Names the field of each problem, for a place that is not beside the field. */
+export function problemTextsOf(problems: Iterable<readonly [string, string]>): string[] {
+  return [...problems].map(([pointer, problem]) =>
+    pointer === "" ? problem : `${pointer.slice(1).replaceAll("/", ".")}: ${problem}`,
+  );
 }
 
 /** Returns undefined if the form cannot hold `json` without changing it. */

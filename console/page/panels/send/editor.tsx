@@ -8,9 +8,9 @@ import { status } from "../../network.ts";
 import { syntaxErrorOf } from "../json-text.ts";
 import { listOf } from "../why/cards.ts";
 import { commandOf } from "./command.ts";
-import type { Problems } from "./draft.ts";
+import { type Problems, problemTextsOf } from "./draft.ts";
 import { Fields, pointersOf } from "./fields.tsx";
-import { type Outgoing, submit } from "./recent.tsx";
+import { type Outgoing, reportUnsent, submit } from "./recent.tsx";
 import { useMessage } from "./use-message.ts";
 
 interface EditorProps {
@@ -62,10 +62,7 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
   }, [refusedCount]);
   const problems = hasTried ? found : new Map([...found].filter(([at]) => touched.has(at)));
   const shownAtFields = editing.mode === "form" ? pointersOf(editing.shape) : [];
-  const otherProblems = [...problems].flatMap(([pointer, problem]) => {
-    if (shownAtFields.includes(pointer)) return [];
-    return pointer === "" ? problem : `${pointer.slice(1).replaceAll("/", ".")}: ${problem}`;
-  });
+  const otherProblems = problemTextsOf([...problems].filter(([at]) => !shownAtFields.includes(at)));
 
   const send = async (): Promise<void> => {
     if (obstacle !== undefined || isSending.current) return;
@@ -74,8 +71,11 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
     setBusy(true);
     const checked = await message.check();
     setFound(checked);
-    if (checked.size > 0) setRefusedCount((count) => count + 1);
-    else await submit({ topic, name, json, isRequest, key: needsKey ? key : undefined });
+    const outgoing = { topic, name, json, isRequest, key: needsKey ? key : undefined };
+    if (checked.size === 0) await submit(outgoing);
+    else if (element.current?.offsetParent) setRefusedCount((count) => count + 1);
+    // The user has left the form during the check.
+    else await reportUnsent(outgoing, problemTextsOf(checked).join(" "));
     isSending.current = false;
     setBusy(false);
   };
@@ -165,13 +165,15 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
         </button>
         {obstacle === undefined && <kbd>Ctrl Enter</kbd>}
         {/* `plexo send` neither keeps a value nor sends its key, so it would do something else. */}
-        {(isRequest || kept === undefined) && syntaxErrorOf(json) === undefined && (
-          <CopyButton
-            label="Copy as command"
-            class="faint small push"
-            text={commandOf({ verb: isRequest ? "ask" : "send", topic, codec, json, places })}
-          />
-        )}
+        {(isRequest || kept === undefined) &&
+          !message.hasUnreadable &&
+          syntaxErrorOf(json) === undefined && (
+            <CopyButton
+              label="Copy as command"
+              class="faint small push"
+              text={commandOf({ verb: isRequest ? "ask" : "send", topic, codec, json, places })}
+            />
+          )}
       </div>
       <p id="send-note" class="faint small send-note">
         {obstacle ?? audienceOf(detail)}

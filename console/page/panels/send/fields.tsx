@@ -35,8 +35,8 @@ export function pointersOf(shape: Shape): readonly string[] {
 }
 
 /** The numeric keypad of an iPhone has no minus sign. */
-function hasKeypad({ range = "" }: Shape): boolean {
-  return !navigator.userAgent.includes("iPhone") || /^\d/.test(range);
+export function numberInputModeOf(range: string = ""): "decimal" | undefined {
+  return !navigator.userAgent.includes("iPhone") || /^\d/.test(range) ? "decimal" : undefined;
 }
 
 function Field({ shape, draft, problems, onChange }: FieldProps): VNode {
@@ -90,7 +90,7 @@ function Field({ shape, draft, problems, onChange }: FieldProps): VNode {
       <span class="box row">
         <input
           type="text"
-          inputMode={isNumber && hasKeypad(shape) ? "decimal" : undefined}
+          inputMode={isNumber ? numberInputModeOf(range) : undefined}
           enterKeyHint="send"
           autocomplete="off"
           spellcheck={false}

@@ -2,9 +2,17 @@
 import { signal } from "@preact/signals";
 import type { VNode } from "preact";
 import type { Content, RowId } from "../../../../src/server/console/api.ts";
-import { formatClock } from "../../../../src/server/console/format.ts";
+import { formatClock, shorten } from "../../../../src/server/console/format.ts";
 import { command } from "../../client.ts";
 import { status } from "../../network.ts";
+import {
+  type Action,
+  attempt,
+  type Outcome,
+  OutcomeText,
+  type ReportedOutcome,
+  warningOf,
+} from "../../outcomes.tsx";
 import { compact, tokensOf } from "../json-text.ts";
 import { Payload } from "../messages/payload.tsx";
 import { choiceText } from "../schema/shape.ts";
@@ -17,10 +25,11 @@ export interface Outgoing {
   readonly isRequest: boolean;
 }
 
-interface Outcome {
-  readonly text: string;
+interface Result {
+  readonly text?: string;
+  /** Replaces the text if the command did not simply succeed. */
+  readonly outcome?: ReportedOutcome | undefined;
   readonly reply?: Content;
-  readonly isFailure?: boolean;
   /** Present if the console may still keep the value. */
   readonly kept?: RowId;
 }
@@ -29,109 +38,128 @@ interface Entry {
   readonly id: number;
   readonly timeMs: number;
   readonly outgoing: Outgoing;
-  readonly outcome: Outcome;
+  readonly result: Result;
 }
 
 const entriesMax = 8;
+const valueLengthMax = 60;
 const entries = signal<readonly Entry[]>([]);
 let count = 0;
 
 /** Sends once, and never retries. A failure becomes the outcome in the list. */
 export async function submit(outgoing: Outgoing): Promise<void> {
   const [id, timeMs] = [++count, status.peek()?.nowMs ?? Date.now()];
-  const waiting = { text: outgoing.isRequest ? "Waiting for the reply…" : "Sending…" };
-  entries.value = [{ id, timeMs, outgoing, outcome: waiting }, ...entries.value].slice(
-    0,
-    entriesMax,
-  );
-  const outcome = await outcomeOf(outgoing).catch((cause: unknown): Outcome => {
-    // `fetch` throws a TypeError, perhaps after the server has acted.
-    const text =
-      cause instanceof TypeError
-        ? "The connection failed. The message may have been sent."
-        : `Failed: ${cause instanceof Error ? cause.message : String(cause)}`;
-    return { text, isFailure: true };
+  let result: Result = { text: outgoing.isRequest ? "Waiting for the reply…" : "Sending…" };
+  entries.value = [{ id, timeMs, outgoing, result }, ...entries.value].slice(0, entriesMax);
+  const outcome = await attempt(actionOf(outgoing), async () => {
+    const { problem, ...rest } = await (outgoing.isRequest ? ask(outgoing) : send(outgoing));
+    result = rest;
+    return problem;
   });
   entries.value = entries.value.map((entry) => {
-    if (entry.id === id) return { ...entry, outcome };
+    if (entry.id === id) return { ...entry, result: { ...result, outcome } };
     // Its button would withdraw the new value.
-    const { kept, ...rest } = entry.outcome;
-    const isReplaced = kept?.topic === outcome.kept?.topic && kept?.key === outcome.kept?.key;
-    return isReplaced ? { ...entry, outcome: rest } : entry;
+    const { kept, ...rest } = entry.result;
+    const isReplaced = kept?.topic === result.kept?.topic && kept?.key === result.kept?.key;
+    return isReplaced ? { ...entry, result: rest } : entry;
   });
 }
 
-async function withdraw(id: number, kept: RowId): Promise<void> {
-  const outcome = await command("withdraw", kept).then(
-    (result): Outcome =>
-      typeof result === "object"
-        ? { text: `Withdrawn, with a warning: ${result.warning}`, isFailure: true }
-        : { text: result ? "Withdrawn" : "Already replaced or withdrawn" },
-    (cause: unknown): Outcome => {
-      const reason = cause instanceof Error ? cause.message : String(cause);
-      return { text: `Withdrawing failed: ${reason}`, isFailure: true, kept };
-    },
-  );
-  entries.value = entries.value.map((entry) => (entry.id === id ? { ...entry, outcome } : entry));
+/** For a message that its form has refused, if that form is no longer shown. */
+export async function reportUnsent(outgoing: Outgoing, reason: string): Promise<void> {
+  const text = `Nothing was sent. ${reason}`;
+  await attempt(actionOf(outgoing), () => Promise.resolve({ kind: "failed", text }));
 }
 
-async function outcomeOf({ topic, json, key, isRequest }: Outgoing): Promise<Outcome> {
-  const input = { topic, json: compact(json) };
-  if (!isRequest) {
-    const { warnings = [], kept } = await command(
-      "send",
-      key === undefined ? input : { ...input, key },
-    );
-    const place = kept && { kept: { topic, ...kept } };
-    if (warnings.length === 0) return { ...place, text: "Sent" };
-    return { ...place, text: `Sent, with a warning: ${warnings.join("; ")}`, isFailure: true };
-  }
-  const asked = await command("ask", input);
+function actionOf(outgoing: Outgoing): Action {
+  return {
+    control: `send ${outgoing.topic}`,
+    title: `${outgoing.isRequest ? "Ask" : "Send"} ${summaryOf(outgoing)}`,
+    doubt: "The message may have been sent.",
+  };
+}
+
+async function withdraw({ id, outgoing }: Entry, kept: RowId): Promise<void> {
+  const action = {
+    control: `withdraw ${id}`,
+    title: `Withdraw ${summaryOf(outgoing)}`,
+    doubt: "The value may not be withdrawn.",
+  };
+  let result: Result = { kept };
+  const outcome = await attempt(action, async () => {
+    const reply = await command("withdraw", kept);
+    result = { text: reply === false ? "Already replaced or withdrawn" : "Withdrawn" };
+    return typeof reply === "object" ? warningOf("Withdrawn", [reply.warning]) : undefined;
+  });
+  entries.value = entries.value.map((entry) =>
+    entry.id === id ? { ...entry, result: { ...result, outcome } } : entry,
+  );
+}
+
+type Replied = Result & { readonly problem?: Outcome | undefined };
+
+async function send({ topic, json, key }: Outgoing): Promise<Replied> {
+  const input = { topic, json: compact(json), ...(key !== undefined && { key }) };
+  const { warnings, kept } = await command("send", input);
+  return {
+    text: "Sent",
+    problem: warningOf("Sent", warnings),
+    ...(kept && { kept: { topic, ...kept } }),
+  };
+}
+
+async function ask({ topic, json }: Outgoing): Promise<Replied> {
+  const asked = await command("ask", { topic, json: compact(json) });
   if ("reply" in asked) {
     const text = `${asked.responderName ?? "A program"} replied in ${Math.round(asked.durationMs)} ms`;
     return { text, reply: asked.reply };
   }
   const what = asked.reason === "error" ? "The handler failed" : `No reply (${asked.reason})`;
-  return { text: `${what}: ${asked.message}`, isFailure: true };
+  return { problem: { kind: "failed", text: `${what}: ${asked.message}` } };
 }
 
 export function Recent({ onEdit }: { readonly onEdit: (outgoing: Outgoing) => void }): VNode {
   return (
     <div class="recent small" role="log" aria-label="Recently sent">
-      {entries.value.map(({ id, timeMs, outgoing, outcome }) => (
-        <div key={id} class="recent-entry">
-          <span class="faint">{formatClock(timeMs)}</span>
-          <span class="clip">{summaryOf(outgoing)}</span>
-          <button type="button" class="link" onClick={() => onEdit(outgoing)}>
+      {entries.value.map((entry) => (
+        <div key={entry.id} class="recent-entry">
+          <span class="faint">{formatClock(entry.timeMs)}</span>
+          <span class="clip">{summaryOf(entry.outgoing)}</span>
+          <button type="button" class="link" onClick={() => onEdit(entry.outgoing)}>
             Edit again
           </button>
-          <div class="outcome">
-            {outcome.reply && (
-              <Payload content={outcome.reply} isExpanded={outcome.reply.byteCount > 200} />
-            )}
-            <p class={outcome.isFailure ? "problem" : "faint"}>
-              {outcome.text}{" "}
-              {outcome.kept && (
-                <button
-                  type="button"
-                  class="link withdraw"
-                  onClick={() => outcome.kept && void withdraw(id, outcome.kept)}
-                >
-                  Withdraw
-                </button>
-              )}
-            </p>
-          </div>
+          <EntryResult entry={entry} />
         </div>
       ))}
     </div>
   );
 }
 
+function EntryResult({ entry }: { readonly entry: Entry }): VNode {
+  const { text, outcome, reply, kept } = entry.result;
+  const button = kept && (
+    <button type="button" class="link withdraw" onClick={() => void withdraw(entry, kept)}>
+      Withdraw
+    </button>
+  );
+  return (
+    <div class="outcome">
+      {reply && <Payload content={reply} isExpanded={reply.byteCount > 200} />}
+      {outcome ? (
+        <OutcomeText outcome={outcome} class="problem">
+          {button}
+        </OutcomeText>
+      ) : (
+        <p class="faint">
+          {text} {button}
+        </p>
+      )}
+    </div>
+  );
+}
+
 function summaryOf({ name, json }: Outgoing): string {
   const values = tokensOf(json).filter(({ kind }) => kind === "value");
-  return `${name} ${values
-    .slice(0, 6)
-    .map(({ text }) => choiceText(text))
-    .join(", ")}`;
+  const texts = values.slice(0, 6).map(({ text }) => shorten(choiceText(text), valueLengthMax));
+  return `${name} ${texts.join(", ")}`;
 }

@@ -4,7 +4,7 @@ import type { TypeDetail } from "../../../../src/server/console/api.ts";
 import { command } from "../../client.ts";
 import { indented, syntaxErrorOf } from "../json-text.ts";
 import { type Shape, shapeOf } from "../schema/shape.ts";
-import { type Draft, draftOf, jsonOf, type Problems } from "./draft.ts";
+import { type Draft, draftOf, jsonOf, type Problems, problemTextsOf, sentenceOf } from "./draft.ts";
 import type { Outgoing } from "./recent.tsx";
 
 type Editing =
@@ -24,6 +24,8 @@ interface Message {
   readonly key: string;
   /** Whether the schema allows a form. */
   readonly hasForm: boolean;
+  /** Whether `json` lacks something that the user has typed into the form. */
+  readonly hasUnreadable: boolean;
   /** Why the last change of mode was refused. */
   readonly refusal: string | undefined;
   readonly check: () => Promise<Problems>;
@@ -53,6 +55,9 @@ export function useMessage(detail: TypeDetail, earlier: Outgoing | undefined): M
     editing.mode === "form"
       ? jsonOf(editing.shape, editing.draft)
       : { json: editing.text, problems: new Map<string, string>() };
+  const unreadable = [...problems].filter(
+    ([pointer]) => editing.mode === "form" && editing.draft.get(pointer)?.trim(),
+  );
 
   const edit = (next: Editing): void => {
     setRefusal(undefined);
@@ -62,6 +67,7 @@ export function useMessage(detail: TypeDetail, earlier: Outgoing | undefined): M
     editing,
     json,
     key,
+    hasUnreadable: unreadable.length > 0,
     refusal,
     edit,
     setKey: (next) => setEdited({ editing, key: next }),
@@ -70,6 +76,10 @@ export function useMessage(detail: TypeDetail, earlier: Outgoing | undefined): M
     check: async () => new Map([...(await problemsOf(topic, json)), ...problems]),
     setMode(mode) {
       if (mode === editing.mode) return;
+      if (unreadable.length > 0)
+        return setRefusal(
+          `Correct or clear the input first. ${problemTextsOf(unreadable).join(" ")}`,
+        );
       if (mode === "json") return edit({ mode, text: indented(json) });
       const draft = formShape && draftOf(formShape, json);
       if (formShape && draft) return edit({ mode, shape: formShape, draft });
@@ -85,10 +95,4 @@ async function problemsOf(topic: string, json: string): Promise<Problems> {
   if (syntaxError !== undefined) return new Map([["", `This is not JSON: ${syntaxError}`]]);
   const errors = await command("check", { topic, json }).catch(() => []);
   return new Map(errors.map(({ pointer, detail }) => [pointer, sentenceOf(detail)]));
-}
-
-/** @param detail Such as `must be at most 30`. */
-function sentenceOf(detail: string): string {
-  const text = detail.replace(/^is (?:refused: )?/, "").replace(/\.$/, "");
-  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 }
