@@ -77,3 +77,19 @@ test.for([
     expect(consumedCount).toBe(2 * count);
   },
 );
+
+test("a stall between reading the two clocks is no step", () => {
+  let [elapsedMs, stallMs] = [0, 0];
+  const spies = [
+    vi.spyOn(systemClock, "nowMs").mockImplementation(() => elapsedMs),
+    vi.spyOn(Date, "now").mockImplementation(() => {
+      elapsedMs += stallMs;
+      return 1_800_000_000_000 + elapsedMs - stallMs;
+    }),
+  ];
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
+  const queue = new EventQueue(vi.fn(), vi.fn());
+  stallMs = 3_000;
+  queue.calibrate();
+  expect([queue.steppedMs, queue.nowMs()]).toEqual([0, 1_800_000_003_000]);
+});

@@ -91,7 +91,10 @@ export class EventQueue {
 
   /** Follows the wall clock, which may be set, and keeps running while the machine sleeps. */
   calibrate(): void {
+    const beforeMs = systemClock.nowMs();
     const offsetMs = Date.now() - systemClock.nowMs();
+    // A starved process can stall between reading the two clocks, which would look like a step.
+    if (systemClock.nowMs() - beforeMs > driftMsMax) return;
     const stepMs = Math.round(offsetMs - (this.nowMs() - this.#readMs));
     if (Math.abs(offsetMs - this.#offsetMs) > driftMsMax) this.#offsetMs = offsetMs;
     if (Math.abs(stepMs) <= stepMsMin) return;
