@@ -168,6 +168,8 @@ export interface ProgramEvent extends Timed {
    * A silent program that returns has `joined` again.
    */
   readonly status: "running" | "joined" | "closed" | "silent";
+  /** When it closed or fell silent, if this event only says what holds at the start of a span or a part. */
+  readonly sinceMs?: number | undefined;
   /** @internal In send order: true if the recorder saw the program only later. Recordings do not store it. */
   readonly isBackdated?: true | undefined;
   /** @internal In the log of `plexo serve`: true for a client of that server. */

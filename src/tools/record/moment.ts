@@ -76,7 +76,7 @@ export class Moment {
   events(timeMs: number): MonitorEvent[] {
     this.#forgetDeparted();
     const events: MonitorEvent[] = [];
-    for (const program of this.#programs.values()) {
+    for (const { sinceMs: _sinceMs, ...program } of this.#programs.values()) {
       events.push({ ...program, timeMs, status: "running" });
     }
     const values: { message: MessageEvent; stale: StatusEvent | undefined; arrival: number }[] = [];
@@ -106,7 +106,8 @@ export class Moment {
     for (const { message } of values) events.push(message);
     for (const { stale } of values) if (stale) events.push({ ...stale, timeMs });
     for (const program of this.#programs.values()) {
-      if (isGone(program)) events.push({ ...program, timeMs });
+      const { sinceMs = program.timeMs } = program;
+      if (isGone(program)) events.push({ ...program, timeMs, sinceMs });
     }
     const count = this.#omittedCount;
     if (count > 0) {

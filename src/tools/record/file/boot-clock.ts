@@ -123,7 +123,7 @@ export function correctedChunk(
 function correctedEvent(event: MonitorEvent, step: BootStep): MonitorEvent {
   const timeMs = correctedTime(event.timeMs, step);
   // The time of a restored value is from an earlier run.
-  if (event.kind === "status" && event.sinceMs !== undefined && event.status !== "restored")
+  if ("sinceMs" in event && event.sinceMs !== undefined && event.status !== "restored")
     return { ...event, timeMs, sinceMs: correctedTime(event.sinceMs, step) };
   if (event.kind === "loss" && event.periodMs !== undefined) {
     const [fromMs, toMs] = event.periodMs;

@@ -60,7 +60,9 @@ export function eventOfJson(
     }
     case "program": {
       const [id, name, host] = [text(json["id"]), text(json["name"]), text(json["host"])];
-      const event = { kind, timeMs, id, name, host, status: text(json["status"]) as "running" };
+      const status = text(json["status"]) as "running";
+      const sinceMs = optional(number, json["sinceMs"]);
+      const event = { kind, timeMs, id, name, host, status, ...(sinceMs && { sinceMs }) };
       if (json["isOwnClient"] !== true) return event;
       return { ...event, isOwnClient: true, ...(json["sleeps"] === true && { sleeps: true }) };
     }
