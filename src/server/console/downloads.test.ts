@@ -5,13 +5,15 @@ import { batchLines, writeBatch } from "../../../test/support/console/batch.ts";
 import { openHistory, startMs, topic } from "../../../test/support/console/events.ts";
 import { Downloads } from "./downloads.ts";
 
+const downloadsOf = (source) =>
+  new Downloads({ withSource: (_request, _signal, write) => write(source) });
+const downloadsOfHistory = (history, toMs) =>
+  downloadsOf({ span: { fromMs: startMs, toMs }, events: () => history.events(startMs, toMs) });
+
 test("a third download is refused; a cancelled or failed one frees its slot and its file", async () => {
   const { history, send } = openHistory();
   send(0, 1);
-  const downloads = new Downloads({
-    span: () => ({ fromMs: startMs, toMs: startMs }),
-    events: ({ fromMs, toMs }) => history.events(fromMs, toMs),
-  });
+  const downloads = downloadsOfHistory(history, startMs);
   const paths: string[] = [];
   const run = (signal = new AbortController().signal) =>
     downloads.run({ format: "mcap" }, signal, ({ path }) => {
@@ -33,9 +35,9 @@ test("a plot of days is read from rollups, which give the same rows", {
   await using recording = await openRecording(await writeBatch(4, 15));
   let skippedCount = 0;
   const rowsOf = async (usesRollups: boolean): Promise<string[]> => {
-    const downloads = new Downloads({
-      span: () => ({ fromMs: recording.info.firstMs, toMs: recording.info.lastMs }),
-      async *events(_span, topics, plot) {
+    const downloads = downloadsOf({
+      span: { fromMs: recording.info.firstMs, toMs: recording.info.lastMs },
+      async *events(topics, plot) {
         skippedCount = 0;
         const rollups = usesRollups ? plot?.rollups : undefined;
         for await (const event of recording.events({ topics, rollups })) {
@@ -61,10 +63,7 @@ test("a plot of days is read from rollups, which give the same rows", {
 
 /** The first cells of the live plot's table, in intervals of one second. */
 async function liveCellsOf({ history }: ReturnType<typeof openHistory>, count: number) {
-  const downloads = new Downloads({
-    span: () => ({ fromMs: startMs, toMs: startMs + 200_000 }),
-    events: ({ fromMs, toMs }) => history.events(fromMs, toMs),
-  });
+  const downloads = downloadsOfHistory(history, startMs + 200_000);
   let rows: string[] = [];
   const request = { format: "csv", lines: [{ topic, field: "x", name: "x" }], timeZone: "UTC" };
   await downloads.run(request, new AbortController().signal, ({ path }) => {

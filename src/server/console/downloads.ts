@@ -4,23 +4,34 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { MonitorEvent } from "plexo/monitor";
+import type { Recording } from "plexo/record";
 import type { DownloadRequest } from "./api.ts";
 import { downloadProblemOf } from "./calls.ts";
 import { safeNameOf, stampOf } from "./file-names.ts";
 import { dayMs, formatNumber, hourMs } from "./format.ts";
 import { type Download, HttpError } from "./http-server.ts";
 import { Pauses } from "./pauses.ts";
-import type { Rollups, Span } from "./recording-loader.ts";
+import type { LogOptions, Rollups, Span } from "./recording-loader.ts";
 
+/** The events for one request. */
 export interface DownloadSource {
-  /** What the page can show. */
-  readonly span: (isPlot: boolean) => Span;
-  /** Begins with the types, programs and kept values of `fromMs`. It may ignore `topics`. */
+  readonly span: Span;
+  /** Begins with the types, programs and kept values of `span.fromMs`. It may ignore `topics`. */
   readonly events: (
-    span: Span,
     topics: readonly string[] | undefined,
     plot?: PlotReading,
   ) => Iterable<MonitorEvent> | AsyncIterable<MonitorEvent>;
+  /** Present if a recording has all events. Its tables then equal those of `plexo export`. */
+  readonly recorded?: { readonly recording: Recording; readonly limits: LogOptions["span"] };
+}
+
+export interface DownloadOptions {
+  /** Passes the events of a request to `write`, and keeps them until that has ended. */
+  readonly withSource: (
+    request: DownloadRequest,
+    signal: AbortSignal,
+    write: (source: DownloadSource) => Promise<Download>,
+  ) => Promise<Download>;
   /** The limit of a declared type. */
   readonly staleAfterMsOf?: (topic: string) => number | undefined;
 }
@@ -49,11 +60,11 @@ const contentTypes = {
 };
 
 export class Downloads {
-  readonly #source: DownloadSource;
+  readonly #options: DownloadOptions;
   readonly #running = new Set<Promise<void>>();
 
-  constructor(source: DownloadSource) {
-    this.#source = source;
+  constructor(options: DownloadOptions) {
+    this.#options = options;
   }
 
   /**
@@ -71,9 +82,12 @@ export class Downloads {
       throw new HttpError(429, `${downloadsMax} downloads are running; wait until one has ended`);
     }
     // "as": the request was checked above.
-    const running = inTemporaryFolder(async (folder) =>
-      send(await this.#write(request as DownloadRequest, folder, signal)),
-    );
+    const checked = request as DownloadRequest;
+    const running = inTemporaryFolder(async (folder) => {
+      const write = (source: DownloadSource): Promise<Download> =>
+        this.#write(checked, source, folder, signal);
+      await send(await this.#options.withSource(checked, signal, write));
+    });
     this.#running.add(running);
     await running.finally(() => this.#running.delete(running));
   }
@@ -83,17 +97,22 @@ export class Downloads {
     await Promise.allSettled(this.#running);
   }
 
-  async #write(request: DownloadRequest, folder: string, signal: AbortSignal): Promise<Download> {
+  async #write(
+    request: DownloadRequest,
+    source: DownloadSource,
+    folder: string,
+    signal: AbortSignal,
+  ): Promise<Download> {
     const { format, timeZone } = request;
     const { topic, columns, lines }: Partial<DownloadRequest> = format === "mcap" ? {} : request;
     const fields = lines ?? columns;
     const selected = fields && [...new Set(fields.map((field) => field.topic))];
     const topics = selected ?? (topic === undefined ? undefined : [topic]);
-    const span = spanOf(request, this.#source.span(lines !== undefined));
+    const { span } = source;
     const stem = topics?.length === 1 ? safeNameOf(topics.join()) : "plexo";
     const name = `${stem}${lines ? "-plot" : ""}-${stampOf(span.fromMs, timeZone)}.${format}`;
     const path = join(folder, name);
-    const open: Open = (plot) => this.#source.events(span, topics, lines && plot);
+    const open: Open = (plot) => source.events(topics, lines && plot);
     const reading = new Reading(open, topics, signal, lines !== undefined);
     const { exportTables } = await import("plexo/record");
     const { createRecordingFile } = await import("../../tools/record/file/writer.ts");
@@ -113,11 +132,13 @@ export class Downloads {
       everyMs: intervalMsOf(span),
       lines: lines.map((line) => ({
         ...line,
-        staleAfterMs: this.#source.staleAfterMsOf?.(line.topic),
+        staleAfterMs: this.#options.staleAfterMsOf?.(line.topic),
       })),
     };
     const content = columns && !plot ? { columns } : { topics, plot };
-    const { warnings } = await exportTables(reading, { path, timeZone, signal, ...content });
+    const { recording, limits } = (plot ? undefined : source.recorded) ?? {};
+    const options = { path, timeZone, signal, ...content, ...limits };
+    const { warnings } = await exportTables(recording ?? reading, options);
     const others = warnings.filter((warning) => !warning.includes(droppedReason));
     return { ...about, notes: [...reading.notes, ...others.map((warning) => `${warning}.`)] };
   }
@@ -172,11 +193,6 @@ class Reading {
       yield event;
     }
   }
-}
-
-function spanOf({ toMs: wantedMs, spanMs }: DownloadRequest, stored: Span): Span {
-  const toMs = Math.max(stored.fromMs, Math.min(wantedMs ?? Infinity, stored.toMs));
-  return { fromMs: Math.max(stored.fromMs, toMs - (spanMs ?? Infinity)), toMs };
 }
 
 function intervalMsOf({ fromMs, toMs }: Span): number {

@@ -2,9 +2,9 @@
 import { basename } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import type { MonitorEvent } from "plexo/monitor";
-import type { Recording, RecordingEventsOptions } from "plexo/record";
+import type { RecordedPeriod, Recording, RecordingEventsOptions } from "plexo/record";
 import type { Status } from "./api.ts";
-import { Eras } from "./eras.ts";
+import { Eras, leadMs } from "./eras.ts";
 import { dayMs } from "./format.ts";
 import { reasonOf } from "./history/decoding.ts";
 import type { History } from "./history/index.ts";
@@ -30,6 +30,8 @@ export interface Seam {
   readonly timeMs: number;
   /** Whether the console has received this event of the log itself. */
   readonly isLive: (event: MonitorEvent) => boolean;
+  /** True if the log and the live history have had the same events, and `timeMs` alone divides them. */
+  readonly isCut?: boolean;
   /** True if the logger is known to have run until then, so that silence before it is no outage. */
   readonly isRecorded?: boolean;
 }
@@ -82,7 +84,11 @@ export class RecordingLoader {
   readonly seam: Eras;
   /** What is shown of the log. It grows up to the seam. */
   readonly span: { fromMs: number; toMs: number };
+  /** True if the logger has run until the seam, so that silence before it is no outage. */
+  readonly isRecordedToSeam: boolean;
   readonly #options: LogOptions;
+  /** The end of the span from which each history was read. */
+  readonly #spanEnds = new WeakMap<History, number>();
   readonly #seam: Seam | undefined;
   readonly bytesMax: number;
   readonly #stop = new AbortController();
@@ -117,13 +123,15 @@ export class RecordingLoader {
     // A run in the future had a wrong clock, but the last run may have had one, too.
     const ends = periods.map((each) => each.lastMs).filter((each) => each <= Date.now());
     const endMs = Math.max(lastMs, ...ends, seam?.isRecorded ? seam.timeMs : lastMs);
+    // After the clock was set back, the live history lacks the earlier events that now lie ahead.
+    const aheadMs = seam?.isCut ? aheadOf(periods, seam.timeMs) : undefined;
+    const isLogged = !options.isOwn && span.toMs === undefined && files.at(-1)?.isBeingWritten;
+    this.isRecordedToSeam = seam?.isRecorded ?? isLogged === true;
     const latestMs = Math.max(endMs, ...periods.map((each) => each.lastMs));
     const isLate = (span.fromMs ?? 0) > endMs;
-    const toMs = Math.min(
-      span.toMs ?? Infinity,
-      seam?.timeMs ?? Infinity,
-      isLate ? latestMs : endMs,
-    );
+    const toMs =
+      aheadMs ??
+      Math.min(span.toMs ?? Infinity, seam?.timeMs ?? Infinity, isLate ? latestMs : endMs);
     this.span = { fromMs: Math.min(toMs, span.fromMs ?? (toMs < firstMs ? 0 : firstMs)), toMs };
     const lengthMs = toMs - this.span.fromMs;
     const rollupMs = Math.max(lengthMs >= dayMs ? rollupMsMin : 0, lengthMs / bucketsMin);
@@ -145,7 +153,7 @@ export class RecordingLoader {
         this.#share = undefined;
         this.#pending = [];
       }),
-      seam && span.toMs === undefined && this.#reporting(this.#closeSeam(seam)),
+      seam && !seam.isCut && span.toMs === undefined && this.#reporting(this.#closeSeam(seam)),
     ]);
   }
 
@@ -155,6 +163,14 @@ export class RecordingLoader {
       ...(this.#share !== undefined && { loadedShare: this.#share }),
       ...(this.#problems.size > 0 && { fileProblem: [...this.#problems].join(" ") }),
     };
+  }
+
+  /** The latest first. */
+  get histories(): History[] {
+    const endOf = (history: History): number => this.#spanEnds.get(history) ?? 0;
+    const all = [this.older, this.recent, this.seam].flatMap((eras) => eras.all);
+    // Spans are read in any order. Within one, the order of recording holds even if the clock has stepped.
+    return all.sort((one, other) => endOf(one) - endOf(other)).reverse();
   }
 
   /** Whether a part of this span is still to be loaded. */
@@ -179,13 +195,18 @@ export class RecordingLoader {
     rollups: Rollups = extremesOf(0),
   ): AsyncGenerator<readonly MonitorEvent[]> {
     const recording = this.#recording;
-    const { firstMs, periods } = recording.info;
-    const isStart = fromMs <= firstMs && periods.every((each) => each.firstMs >= fromMs);
+    const isStart = this.#isStart(fromMs);
     const seam = this.#seam;
     const isNear = seam !== undefined && toMs > seam.timeMs - seamMs;
     const options = { fromMs: isStart ? undefined : fromMs, toMs, topics, bySendTime: true };
+    // The passes of a clock that was set back afterwards are not in the live history, whatever their times.
+    let passCount = seam?.isCut ? passesOf(recording.info.periods, { fromMs, toMs }, seam) : 0;
+    const isLogged = (event: MonitorEvent): boolean => {
+      if ((event.clockStepMs ?? 0) < 0) passCount -= 1;
+      return passCount > 0 || seam?.isLive(event) !== true;
+    };
     for await (const batch of recording.batches({ ...options, rollups })) {
-      yield isNear ? batch.filter((event) => !seam.isLive(event)) : batch;
+      yield isNear ? batch.filter(isLogged) : batch;
     }
   }
 
@@ -230,6 +251,11 @@ export class RecordingLoader {
     this.#stop.abort();
     await Promise.all([this.#ended, this.#lastExcerpt]);
     if (this.#recording !== this.#options.recording) await this.#recording.close();
+  }
+
+  #isStart(fromMs: number): boolean {
+    const { firstMs, periods } = this.#recording.info;
+    return fromMs <= firstMs && periods.every((each) => each.firstMs >= fromMs);
   }
 
   get #hasTooManyExcerpts(): boolean {
@@ -305,10 +331,21 @@ export class RecordingLoader {
     const pauses = new Pauses();
     let [isWhole, count] = [true, 0];
     const topics = topic === undefined ? undefined : [topic];
+    // A span begins with what held then. That precedes the cut, so no view takes it for new events.
+    let isOpening = !this.#isStart(span.fromMs);
+    let openedMs: number | undefined;
     for await (const batch of this.batches(span, topics, extremesOf(rollupMs))) {
-      for (const event of batch) {
+      for (let event of batch) {
+        openedMs ??= event.timeMs;
+        if (isOpening && event.timeMs === openedMs && isState(event)) {
+          event = { ...event, timeMs: openedMs - leadMs };
+        } else if (isOpening) {
+          eras.current.cutAt(openedMs);
+          isOpening = false;
+        }
         if (event.kind === "loss" && event.reason === "deleted") isWhole = false;
         else eras.add(event);
+        this.#spanEnds.set(eras.current, span.toMs);
         if (event.kind === "loss" && event.reason === "damaged") {
           this.#problems.add("Some of its messages are damaged.").add(repairHint);
         }
@@ -321,11 +358,14 @@ export class RecordingLoader {
         this.#stop.signal.throwIfAborted();
       }
     }
+    if (isOpening && openedMs !== undefined) eras.current.cutAt(openedMs);
     await eras.current.settled();
     const { lastMs = span.toMs } = eras.current;
     const isSkipped = this.#isSkipped(lastMs, span.toMs);
     if (isSkipped) eras.current.interrupt();
-    eras.next(isSkipped ? lastMs : span.toMs);
+    const isEnd = this.isRecordedToSeam && span.toMs >= this.span.toMs;
+    const endMs = isEnd ? Math.max(span.toMs, this.#seam?.timeMs ?? 0) : span.toMs;
+    eras.next(isSkipped ? lastMs : endMs);
     return isWhole;
   }
 
@@ -335,6 +375,32 @@ export class RecordingLoader {
     const period = periods.findLast(({ firstMs }) => firstMs <= lastMs);
     return period !== undefined && period !== periods.at(-1) && period.lastMs < toMs;
   }
+}
+
+/** Whether a recording may have made this event to say what holds at the start of a span. */
+function isState(event: MonitorEvent): boolean {
+  if (event.kind === "message") return event.role === "snapshot";
+  if (event.kind === "program") return event.status === "running" || event.sinceMs !== undefined;
+  return event.kind !== "loss";
+}
+
+/** The periods that a clock has ended after `timeMs`, because it was then set back. */
+function periodsAhead(periods: readonly RecordedPeriod[], timeMs: number): RecordedPeriod[] {
+  const isRunning = (periods.at(-1)?.lastMs ?? 0) <= Date.now();
+  return periods.slice(0, isRunning ? -1 : undefined).filter(({ lastMs }) => lastMs > timeMs);
+}
+
+/** The end of those periods. One that lies days ahead had a wrong clock, and is left out. */
+function aheadOf(periods: readonly RecordedPeriod[], timeMs: number): number | undefined {
+  const ends = periodsAhead(periods, timeMs).map(({ lastMs }) => lastMs);
+  const near = ends.filter((endMs) => endMs < timeMs + dayMs);
+  return near.length === 0 ? undefined : Math.max(...near);
+}
+
+function passesOf(periods: readonly RecordedPeriod[], span: Span, seam: Seam): number {
+  return periodsAhead(periods, seam.timeMs).filter(({ firstMs, lastMs }) =>
+    overlap({ fromMs: firstMs, toMs: lastMs }, span),
+  ).length;
 }
 
 function extremesOf(rollupMs = 0): Rollups {

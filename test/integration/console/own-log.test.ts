@@ -47,7 +47,8 @@ test.for([
         names: [],
         renewMs: 300,
         problem: () => (isFull ? "The disk is full." : undefined),
-        reopen: () => (openCount++, openRecording(path)),
+        flush: () => recorder.flush(),
+        open: () => (openCount++, openRecording(path)),
       },
     },
     true,
@@ -113,7 +114,12 @@ test("the log appears when a clock that was behind at the start is set", async (
     {
       historyBytesMax: 2 ** 24,
       network: { plexus, places: [], troubles: () => [] } as never,
-      ownLog: { names: [], problem: () => undefined, reopen: () => openRecording(path) },
+      ownLog: {
+        names: [],
+        problem: () => undefined,
+        flush: async () => {},
+        open: () => openRecording(path),
+      },
     },
     true,
   );
@@ -147,12 +153,12 @@ test("a plot gets the readings that the log has fetched, and is never emptied", 
     },
   });
   const shared = { monitor, subscribe: (onEvent) => subscribers.push(onEvent) };
-  const reopen = () => recorder.flush().then(() => openRecording(path));
+  const [flush, open] = [() => recorder.flush(), () => openRecording(path)];
   const backend = createBackend(
     {
       historyBytesMax: 2 ** 24,
       network: { plexus, places: [], troubles: () => [], shared } as never,
-      ownLog: { names: [], problem: () => undefined, reopen },
+      ownLog: { names: [], problem: () => undefined, flush, open },
     },
     true,
   );
@@ -189,12 +195,12 @@ test("the overview does not wait until the log is open, and a download does", as
   await recorder.close();
   const plexus = new Plexus({ visibility: "hidden" });
   const disk = makeLatch();
-  const reopen = () => disk.opened.then(() => openRecording(path));
+  const [flush, open] = [async () => {}, () => disk.opened.then(() => openRecording(path))];
   const backend = createBackend(
     {
       historyBytesMax: 2 ** 24,
       network: { plexus, places: [], troubles: () => [] } as never,
-      ownLog: { names: [], problem: () => undefined, reopen },
+      ownLog: { names: [], problem: () => undefined, flush, open },
     },
     true,
   );

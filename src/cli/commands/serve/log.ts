@@ -37,11 +37,10 @@ export class Log implements OwnLogOptions {
     });
   }
 
-  readonly reopen: OwnLogOptions["reopen"] = async (signal) => {
-    // The console needs the readings that were just fetched. `problem` reports a failure.
-    await this.recorder.flush().catch(() => {});
-    return await openRecording([this.path], { signal });
-  };
+  readonly flush = (): Promise<void> => this.recorder.flush().catch(() => {});
+
+  readonly open: OwnLogOptions["open"] = (signal, span) =>
+    openRecording([this.path], { signal, span: span && (() => span) });
 
   readonly problem = (): string | undefined =>
     this.#failure ??
@@ -55,7 +54,7 @@ export class Log implements OwnLogOptions {
       // On a slow disk, at most one flush waits. `problem` reports a failure.
       this.#flushed = this.#flushed.then(() => {
         this.#flushTimer = undefined;
-        return this.recorder.flush().catch(() => {});
+        return this.flush();
       });
     });
   }

@@ -35,6 +35,12 @@ export class Lines {
     return [...this.#lines.values()];
   }
 
+  /** With the forgotten senders whose values have stayed. */
+  get senderIds(): (string | undefined)[] {
+    const owners = this.unsorted.flatMap(({ sources }) => sources.map(({ sender }) => sender.id));
+    return [...this.senders.keys(), ...owners];
+  }
+
   get(id: string | Sender): Line | undefined {
     return this.#lines.get(id);
   }
@@ -84,6 +90,25 @@ export class Lines {
     if (this.#lines.size > this.senders.size) this.#forgetLines();
     else this.#forgetSenders();
     return false;
+  }
+
+  /** Removes these sources, and then the senders that have ended and left no value. */
+  remove(removed: ReadonlySet<Source>, hasEnded: (sender: Sender) => boolean): void {
+    const owners = new Set<string | undefined>();
+    for (const [id, { sources }] of this.#lines) {
+      for (const source of sources.splice(0)) {
+        if (removed.has(source)) source.release();
+        else sources.push(source);
+      }
+      for (const { sender } of sources) owners.add(sender.id);
+      if (sources.length === 0) this.#lines.delete(id);
+    }
+    for (const [id, sender] of this.senders) {
+      if (owners.has(id) || !hasEnded(sender)) continue;
+      this.senders.delete(id);
+      this.#options.share.charge(-senderBytes);
+    }
+    this.#changed();
   }
 
   #forgetLines(): void {

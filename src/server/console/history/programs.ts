@@ -1,7 +1,7 @@
 /** The programs that have been on the network, and when they came and went. */
 import type { ProgramEvent } from "plexo/monitor";
 import { limits, type Thinning } from "./limits.ts";
-import { lastAt } from "./sorted.ts";
+import { countEarly, lastAt } from "./sorted.ts";
 
 export interface ProgramChange extends ProgramEvent {
   readonly serial: number;
@@ -88,6 +88,16 @@ export class Programs {
   /** Unsorted. */
   get changes(): readonly ProgramChange[] {
     return [...this.#changes.values()].flat();
+  }
+
+  /** Forgets the changes before a time, but for a program's first and last, and closed programs. */
+  cutAt(timeMs: number, senders: ReadonlySet<string | undefined>): void {
+    for (const [id, changes] of this.#changes) {
+      const earlyCount = countEarly(changes, (each) => each.timeMs < timeMs);
+      const hasClosed = earlyCount === changes.length && changes.at(-1)?.status === "closed";
+      if (hasClosed && !senders.has(id)) this.#changes.delete(id);
+      else changes.splice(1, earlyCount - 2);
+    }
   }
 
   #forgetOne(): void {

@@ -109,6 +109,12 @@ export class Source {
     return true;
   }
 
+  /** Forgets the changes before a time, but for the last. */
+  cutAt(timeMs: number): void {
+    const earlyCount = countEarly(this.changes, (each) => each.timeMs < timeMs);
+    this.#charge(-changeBytes * this.changes.splice(0, earlyCount - 1).length);
+  }
+
   /** False before its first message, and in the span whose changes have been dropped. */
   isKnownAt(atMs: number): boolean {
     if (atMs < this.firstMs) return false;

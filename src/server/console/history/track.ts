@@ -18,6 +18,9 @@ export interface Origin {
 const trackBytes = 800;
 
 export class Track {
+  static #count = 0;
+  /** Orders the values with which a history begins, since those can have one time. */
+  readonly serial: number = ++Track.#count;
   origin: Origin;
   /** By the index of the field: the series of its latest unit. */
   series: (Series | undefined)[] = [];

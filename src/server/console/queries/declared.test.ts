@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { startMs, topic } from "../../../../test/support/console/events.ts";
 import { Catalog } from "../../catalog/catalog.ts";
-import { Eras } from "../eras.ts";
+import { Eras, leadMs } from "../eras.ts";
 import { Store } from "../history/store.ts";
 import { EraQueries } from "./era-queries.ts";
 
@@ -35,7 +35,14 @@ function open() {
   const plot = () => handlers.plot({ topic, field: "degrees", bucketCount: 5_000 });
   return {
     plot,
-    split: (second: number) => live.split(msOf(second)),
+    /** Begins a history as a span of a log does. */
+    split(second: number) {
+      const timeMs = msOf(second);
+      const opening = [...live.current.events(timeMs, timeMs)];
+      live.next(timeMs);
+      for (const event of opening) live.add({ ...event, timeMs: timeMs - leadMs });
+      live.current.cutAt(timeMs);
+    },
     status: (second: number, status: string) => add(second, { kind: "status", status }),
     send: (second: number, sequence: number, fields = {}) =>
       add(second, { kind: "message", role: "message", payload, sequence, ...fields }),

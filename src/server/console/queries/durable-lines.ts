@@ -13,6 +13,15 @@ export interface ChainPoints extends Points {
   readonly chain: Chain;
 }
 
+/** One sender's value, and when that was set. */
+interface Held {
+  readonly value: number;
+  readonly setMs: number;
+  /** Decides between equal times. */
+  readonly serial: number;
+  isFresh: boolean;
+}
+
 /** A value may be reported as replaced this long before its successor arrives. That is no gap. */
 const handoverMsMax = 100;
 
@@ -40,21 +49,17 @@ export function pointsInForce(all: readonly ChainPoints[]): ChainPoints {
     .sort((one, other) => one.timeMs - other.timeMs);
   const count = all.reduce((sum, each) => sum + each.count, 0);
   const points: Points = { times: [], values: [], count };
-  const senders = new Map<Chain, { value: number; setMs: number; isFresh: boolean }>();
+  const senders = new Map<Chain, Held>();
   let inForce = first?.chain ?? [];
   for (const [at, { chain, timeMs, value }] of events.entries()) {
     const before = senders.get(chain);
-    if (value !== null) {
-      // A restarted program repeats its stored value, which does not make that value newer.
-      const isSnapshot = chain.some(({ track }) => track.snapshot?.timeMs === timeMs);
-      const setMs = isSnapshot && before?.value === value ? before.setMs : timeMs;
-      senders.set(chain, { value, setMs, isFresh: true });
-    } else if (before !== undefined) before.isFresh = false;
+    if (value !== null) senders.set(chain, heldAt(chain, timeMs, value, before));
+    else if (before !== undefined) before.isFresh = false;
     const untilNextMs = (events[at + 1]?.timeMs ?? Infinity) - timeMs;
     if (untilNextMs <= (value === null ? handoverMsMax : 0)) continue;
     const [newest] = [...senders]
       .filter(([, { isFresh }]) => isFresh)
-      .sort(([, one], [, other]) => other.setMs - one.setMs);
+      .sort(([, one], [, other]) => other.setMs - one.setMs || other.serial - one.serial);
     inForce = newest?.[0] ?? inForce;
     const current = newest?.[1].value ?? null;
     if (current === points.values.at(-1)) continue;
@@ -62,4 +67,15 @@ export function pointsInForce(all: readonly ChainPoints[]): ChainPoints {
     points.values.push(current);
   }
   return { ...points, chain: inForce };
+}
+
+function heldAt(chain: Chain, timeMs: number, value: number, before: Held | undefined): Held {
+  const piece = chain.findLast(({ series }) => series.firstMs <= timeMs);
+  // A value from before a history's cut is drawn from the cut on.
+  const setMs =
+    piece?.series.cutMs === timeMs ? (piece.series.at(timeMs)?.timeMs ?? timeMs) : timeMs;
+  // A restarted program repeats its stored value, which does not make that value newer.
+  const isSnapshot = chain.some(({ track }) => track.snapshot?.timeMs === setMs);
+  if (isSnapshot && before?.value === value) return { ...before, isFresh: true };
+  return { value, setMs, serial: piece?.whole.serial ?? 0, isFresh: true };
 }

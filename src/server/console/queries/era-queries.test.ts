@@ -158,8 +158,7 @@ test.each([
     }
     const live = liveWith([described(seamMs), reading(seamMs, 2, 2, "snapshot")]);
     const { log } = await open(join(folder, "log.mcap"), { live, seamMs });
-    const end = hasRestarted || last.length > 0 ? 2 : "fresh";
-    expect(await downloaded(log, live)).toEqual([0, 1, 2, ...notes, end]);
+    expect(await downloaded(log, live)).toEqual([0, 1, 2, ...notes, 2]);
   }
 });
 

@@ -140,6 +140,6 @@ function programOf(context: Context, id: string, atMs: number): GraphProgram {
     id,
     name: context.labelOf(id === unknownId ? undefined : id),
     host: program?.host ?? context.network?.nodes.find((each) => each.id === id)?.host ?? "",
-    ...(program?.status === "silent" && { silentSinceMs: program.timeMs }),
+    ...(program?.status === "silent" && { silentSinceMs: program.sinceMs ?? program.timeMs }),
   };
 }

@@ -1,0 +1,87 @@
+/** What a live history keeps through a step of the clock, and through a cut. */
+import { expect, test } from "vitest";
+import { keptByTank, startMs, topic } from "../../../test/support/console/events.ts";
+import { Eras } from "./eras.ts";
+import { limits } from "./history/limits.ts";
+import { Store } from "./history/store.ts";
+import { EraQueries } from "./queries/era-queries.ts";
+
+/** Times are milliseconds after `originMs`. */
+function open(originMs = startMs) {
+  const live = new Eras(new Store({ isLive: true }));
+  const { handlers } = new EraQueries({ live, log: undefined, places: [], troubles: () => [] });
+  const add = (kind, ms, fields) => live.add({ kind, timeMs: originMs + ms, ...fields });
+  const send = (ms, sender, celsius, fields = {}) => {
+    const payload = Buffer.from(JSON.stringify({ tank: "A", celsius }));
+    add("message", ms, { topic, sender, payload, role: "message", ...fields });
+  };
+  return {
+    live,
+    handlers,
+    add,
+    send,
+    program: (ms, id, status, name = id) => add("program", ms, { id, name, host: "pi", status }),
+    step: (ms, clockStepMs) => send(ms, "other", 0, { topic: "a.Other.json", clockStepMs }),
+    async plotted(toMs) {
+      const query = { topic, field: "celsius", bucketCount: 1_000, toMs: originMs + toMs };
+      const { lines } = await handlers.plot({ ...query, spanMs: 1_000 });
+      return lines.map(({ values }) => values.at(-1));
+    },
+  };
+}
+
+test.each([-600_000, 600_000])("a replaced setting stays so after a step of %i ms", async (ms) => {
+  const { add, send, step, plotted } = open();
+  for (const sender of ["cooling", "site"])
+    add("type", 0, { topic, sender, kept: { ...keptByTank, isDurable: true } });
+  send(0, "cooling", 15, { key: "A" });
+  send(1_000, "site", 10.5, { key: "A" });
+  step(ms, ms - 1_000);
+  step(ms + 500, undefined);
+  expect(await plotted(ms + 500)).toEqual([10.5]);
+});
+
+test.each([
+  ["back", startMs, -600_000, startMs + 1_000],
+  ["ahead", startMs, 600_000, startMs + 1_000],
+  ["from 1970", 0, startMs, startMs + 1_000],
+])("a failure keeps its time after a step %s", async (_, originMs, stepMs, sinceMs) => {
+  const { handlers, add, send, program, step, plotted } = open(originMs);
+  program(0, "probe", "running");
+  send(0, "probe", 4, { key: "A" });
+  add("status", 1_000, { topic, key: "A", sender: "probe", status: "silent" });
+  program(1_000, "probe", "silent");
+  step(stepMs + 2_000, stepMs);
+  expect((await handlers.values({ topic, limit: 9 })).entries).toMatchObject([
+    { text: "4", stale: { reason: "silent", sinceMs } },
+  ]);
+  expect((await handlers.graph({})).programs).toContainEqual(
+    expect.objectContaining({ name: "probe", silentSinceMs: sinceMs }),
+  );
+  expect(await plotted(stepMs + 2_000)).toEqual([null]);
+});
+
+test("a delayed event is no step of the clock", () => {
+  const { live, send } = open();
+  send(5_000, "probe", 4);
+  send(0, "probe", 5);
+  expect(live.all).toHaveLength(1);
+});
+
+test("a cut frees the records of ended programs, and changes no current value", async () => {
+  const { live, handlers, send, program } = open();
+  for (let run = 0; run < 100; run++) {
+    program(1_000 * run, `run ${run}`, "joined", "cron");
+    send(1_000 * run + 1, `run ${run}`, run);
+    program(1_000 * run + 2, `run ${run}`, "closed", "cron");
+  }
+  const values = () => handlers.values({ topic, limit: 999 });
+  const [before, { current }] = [await values(), live];
+  const { bytes } = current;
+  live.cutAt(current, startMs + 200_000);
+  expect(before.entries).toMatchObject([{ text: "99", senderName: "cron" }]);
+  expect(await values()).toEqual(before);
+  expect(current.programs.at(Infinity)).toHaveLength(limits.sendersPerKeyMax);
+  expect(current.types.get(topic).lines.senders.size).toBe(limits.sendersPerKeyMax);
+  expect(current.bytes).toBeLessThan(bytes / 2);
+});
