@@ -178,6 +178,10 @@ export class RecordingLoader {
     return this.#pending.some((each) => overlap(each, span));
   }
 
+  get recording(): Recording {
+    return this.#recording;
+  }
+
   get hasClockSteps(): boolean {
     return this.#recording.info.periods.length > 1;
   }

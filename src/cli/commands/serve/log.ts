@@ -39,8 +39,7 @@ export class Log implements OwnLogOptions {
 
   readonly flush = (): Promise<void> => this.recorder.flush().catch(() => {});
 
-  readonly open: OwnLogOptions["open"] = (signal, span) =>
-    openRecording([this.path], { signal, span: span && (() => span) });
+  readonly open: OwnLogOptions["open"] = (options) => openRecording([this.path], options);
 
   readonly problem = (): string | undefined =>
     this.#failure ??

@@ -40,6 +40,7 @@ export async function openRecording(
   checkOptions("openRecording", options, {
     verify: "a boolean",
     span: "a function",
+    earlier: "an object",
     signal: "an AbortSignal",
   });
   const given = [pathOrPaths].flat();
@@ -48,6 +49,7 @@ export async function openRecording(
   }
   const zstd = await loadZstd();
   const parts: Part[] = [];
+  const known = PartsRecording.completePartsOf(options.earlier);
   const warnings: string[] = [];
   const unreadable: StoreError[] = [];
   const open = async (path: string, isNewest = false): Promise<Part[]> => {
@@ -72,6 +74,11 @@ export async function openRecording(
     }
     const paths = isFile ? [name] : partPaths.sort();
     for (const path of paths) {
+      const part = known.get(path);
+      if (part !== undefined) {
+        parts.push(part);
+        continue;
+      }
       // Opening a complete part blocks.
       if (parts.length % 4 === 3) await nextImmediate();
       options.signal?.throwIfAborted();
@@ -248,6 +255,13 @@ class PartsRecording implements Recording {
         ...warningOfBreaks(breaks),
       ],
     };
+  }
+
+  /** By their paths. */
+  static completePartsOf(recording: Recording | undefined): Map<string, Part> {
+    const parts = recording instanceof PartsRecording ? recording.#parts : [];
+    const complete = parts.filter(({ file, isOutline }) => file.isComplete && !isOutline);
+    return new Map(complete.map((part) => [part.file.path, part]));
   }
 
   get rolledUpCount(): number {

@@ -45,6 +45,8 @@ export interface OpenRecordingOptions {
   readonly span?:
     | ((times: Pick<RecordingInfo, "firstMs" | "lastMs" | "periods">) => RecordingEventsOptions)
     | undefined;
+  /** @internal The same files, as they were opened before. Its complete parts are not opened again. */
+  readonly earlier?: Recording | undefined;
   /** Stops opening, which takes long for a large file without an index. */
   readonly signal?: AbortSignal | undefined;
 }
