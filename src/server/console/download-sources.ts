@@ -3,7 +3,12 @@ import type { Recording } from "plexo/record";
 import type { DownloadRequest } from "./api.ts";
 import type { DownloadSource } from "./downloads.ts";
 import { type Eras, plausibleMs } from "./eras.ts";
-import type { LogOptions, RecordingLoader, Span } from "./recording-loader.ts";
+import {
+  type LogOptions,
+  type RecordingLoader,
+  type Span,
+  warningsOf,
+} from "./recording-loader.ts";
 import { joinedEvents } from "./seam.ts";
 
 type Limits = LogOptions["span"];
@@ -33,6 +38,7 @@ export function recordedSource(
   return {
     span: { fromMs: Math.min(Math.max(limits.fromMs ?? 0, firstMs || toMs), toMs), toMs },
     recorded: { recording, limits },
+    notes: notesOf(recording),
     events(topics, plot) {
       // A value may hold for days. Other topics show when the clock has stepped meanwhile.
       const read = plot && periods.length > 1 ? undefined : topics;
@@ -60,9 +66,15 @@ export function joinedSource(
   const limits: Span = { fromMs, toMs: toMs ?? Infinity };
   return {
     span: { fromMs, toMs: toMs ?? nowMs },
+    notes: log === undefined ? [] : notesOf(log.recording),
     events(topics, plot) {
       const read = plot && log?.hasClockSteps ? undefined : topics;
       return joinedEvents(log, live?.all ?? [], limits, read, plot?.rollups);
     },
   };
+}
+
+/** About the parts that are missing or unreadable. */
+function notesOf({ info }: Recording): string[] {
+  return warningsOf(info).ofParts.map((warning) => `In the log, ${warning}.`);
 }

@@ -21,6 +21,8 @@ export interface DownloadSource {
     topics: readonly string[] | undefined,
     plot?: PlotReading,
   ) => Iterable<MonitorEvent> | AsyncIterable<MonitorEvent>;
+  /** Sentences about what the events may lack. */
+  readonly notes?: readonly string[];
   /** Present if a recording has all events. Its tables then equal those of `plexo export`. */
   readonly recorded?: { readonly recording: Recording; readonly limits: LogOptions["span"] };
 }
@@ -108,7 +110,7 @@ export class Downloads {
     const fields = lines ?? columns;
     const selected = fields && [...new Set(fields.map((field) => field.topic))];
     const topics = selected ?? (topic === undefined ? undefined : [topic]);
-    const { span } = source;
+    const { span, notes = [] } = source;
     const stem = topics?.length === 1 ? safeNameOf(topics.join()) : "plexo";
     const name = `${stem}${lines ? "-plot" : ""}-${stampOf(span.fromMs, timeZone)}.${format}`;
     const path = join(folder, name);
@@ -125,7 +127,7 @@ export class Downloads {
         await file.close();
       }
       const deleted = reading.hasDeleted ? ["The logger has deleted a part of this span."] : [];
-      return { ...about, notes: [...reading.notes, ...deleted] };
+      return { ...about, notes: [...notes, ...reading.notes, ...deleted] };
     }
     const plot = lines && {
       span,
@@ -140,7 +142,10 @@ export class Downloads {
     const options = { path, timeZone, signal, ...content, ...limits };
     const { warnings } = await exportTables(recording ?? reading, options);
     const others = warnings.filter((warning) => !warning.includes(droppedReason));
-    return { ...about, notes: [...reading.notes, ...others.map((warning) => `${warning}.`)] };
+    return {
+      ...about,
+      notes: [...notes, ...reading.notes, ...others.map((warning) => `${warning}.`)],
+    };
   }
 }
 

@@ -85,3 +85,38 @@ test("a cut frees the records of ended programs, and changes no current value", 
   expect(current.types.get(topic).lines.senders.size).toBe(limits.sendersPerKeyMax);
   expect(current.bytes).toBeLessThan(bytes / 2);
 });
+
+test("a cut keeps the last messages of only 100 ended programs", () => {
+  const { live, send, program } = open();
+  for (let run = 0; run < 300; run++) {
+    program(1_000 * run, `job ${run}`, "joined");
+    send(1_000 * run + 1, `job ${run}`, run);
+    program(1_000 * run + 2, `job ${run}`, "closed");
+  }
+  live.cutAt(live.current, startMs + 400_000);
+  const names = live.current.programs.at(Infinity).map(({ name }) => name);
+  expect([names.length, names[0]]).toEqual([100, "job 200"]);
+});
+
+test("readings keep their times in a plot if the clock repeats a few seconds", async () => {
+  const { handlers, send } = open();
+  for (const [celsius, ms] of [0, 2_000, 4_000].entries()) send(ms, "probe", celsius);
+  send(1_000, "probe", 3, { clockStepMs: -5_000 });
+  send(3_000, "probe", 4);
+  send(5_000, "probe", 5);
+  const { lines } = await handlers.plot({ topic, field: "celsius", bucketCount: 1_000 });
+  const times = [0, 1, 2, 3, 4, 5].map((second) => startMs + 1_000 * second);
+  expect(lines).toMatchObject([{ times, values: [0, 3, 1, 4, 2, 5] }]);
+});
+
+test("Messages lists a snapshot only if its value is news", async () => {
+  const { handlers, send } = open();
+  const snapshot = { key: "A", role: "snapshot" };
+  send(0, "probe", 1, snapshot);
+  send(1, "probe", 2, { key: "A" });
+  send(2, "probe", 2, snapshot);
+  send(3, "restarted probe", 2, snapshot);
+  send(4, "restarted probe", 3, snapshot);
+  const { messages } = await handlers.messages({ topic, limit: 9 });
+  expect(messages.map(({ timeMs }) => timeMs - startMs)).toEqual([4, 1, 0]);
+});

@@ -441,7 +441,7 @@ interface Warnings {
   readonly ofBreaks: string | undefined;
 }
 
-function warningsOf({ warnings, periods, breaks }: Recording["info"]): Warnings {
+export function warningsOf({ warnings, periods, breaks }: Recording["info"]): Warnings {
   const ofParts = [...warnings];
   const ofBreaks = breaks.length > 0 ? ofParts.pop() : undefined;
   const ofSteps = periods.length > 1 ? ofParts.pop() : undefined;

@@ -186,6 +186,45 @@ test("a plot gets the readings that the log has fetched, and is never emptied", 
   await expect.poll(plotted).toEqual([[0, 1, 2, 3, 4]]);
 });
 
+test.for([
+  ["has deleted them", []],
+  ["cannot be read", [expect.stringContaining("lacks what only the log has")]],
+])("a download has the live history's messages if the log %s", async ([state, notes]) => {
+  const Count = new Neuron("Count", namespace, jsonCodec(schema));
+  const path = makeFolder()("log.mcap");
+  const [sender, plexus] = [new Plexus({ name: "sender" }), new Plexus({ visibility: "hidden" })];
+  sender.infuse(plexus);
+  const backend = createBackend(
+    {
+      historyBytesMax: 2 ** 24,
+      network: { plexus, places: [], troubles: () => [] } as never,
+      ownLog: {
+        names: [],
+        problem: () => undefined,
+        flush: async () => {},
+        open: () => openRecording(path),
+      },
+    },
+    true,
+  );
+  onTestFinished(async () => void (await Promise.all([backend.close(), sender.close()])));
+  await sender.transmit(Count, { n: 4711 });
+  if (state === "has deleted them") {
+    await using recorder = await createRecorder({ path });
+    const [payload, timeMs] = [Buffer.from("0"), Date.now() + 3_600_000];
+    await recorder.write({ kind: "message", role: "message", topic: "a.B.json", payload, timeMs });
+  }
+  const downloaded = async () => {
+    let result;
+    const request = { format: "csv", topic: Count.name };
+    await backend.download(request, new AbortController().signal, async (file) => {
+      result = [await readFile(file.path, "utf8"), file.notes];
+    });
+    return result;
+  };
+  await expect.poll(downloaded).toEqual([expect.stringContaining("4711"), notes]);
+});
+
 test("the overview does not wait until the log is open, and a download does", async () => {
   const { name: topic } = new Neuron("Count", namespace, jsonCodec(schema));
   const path = makeFolder()("log.mcap");

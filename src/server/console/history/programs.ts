@@ -90,12 +90,19 @@ export class Programs {
     return [...this.#changes.values()].flat();
   }
 
-  /** Forgets the changes before a time, but for a program's first and last, and closed programs. */
+  /**
+   * Forgets the changes before a time, but for a program's first and last. Of the programs that are no
+   * `senders`, it forgets those that have closed, and the silent ones that have a successor.
+   */
   cutAt(timeMs: number, senders: ReadonlySet<string | undefined>): void {
+    const firsts = [...this.#changes.values()].flatMap(([first]) => first ?? []);
+    firsts.sort((one, other) => one.serial - other.serial);
+    const latestByName = new Map(firsts.map(({ name, id }) => [name, id]));
     for (const [id, changes] of this.#changes) {
       const earlyCount = countEarly(changes, (each) => each.timeMs < timeMs);
-      const hasClosed = earlyCount === changes.length && changes.at(-1)?.status === "closed";
-      if (hasClosed && !senders.has(id)) this.#changes.delete(id);
+      const last = earlyCount === changes.length ? changes.at(-1) : undefined;
+      const isReplaced = last?.status === "silent" && latestByName.get(last.name) !== id;
+      if ((last?.status === "closed" || isReplaced) && !senders.has(id)) this.#changes.delete(id);
       else changes.splice(1, earlyCount - 2);
     }
   }

@@ -76,6 +76,8 @@ export function chainsOf(pieces: readonly Piece[]): readonly (readonly Piece[])[
     }
     const continues = (last: Piece | undefined): boolean => {
       if (last === undefined || last.senderId !== senderId) return false;
+      // Readings from both sides of a clock step can share a line, because none of them holds.
+      if (!piece.type.isKept && last.context !== context) return true;
       return last.series.lastMs <= series.firstMs + (last.context === context ? 0 : seamMs);
     };
     const name = context.nameOf(senderId);

@@ -40,7 +40,9 @@ test("fromMs begins with the programs, types, kept values and staleness of that 
   ]);
   const [status, gone] = goldenEvents.slice(-2);
   expect(await eventsOf(path, { fromMs: startMs + 5_000 })).toEqual(
-    [program, type, snapshot(b, 0), status, { ...gone, sinceMs: gone.timeMs }].map((event) => at(5_000, event)),
+    [program, type, snapshot(b, 0), status, { ...gone, sinceMs: gone.timeMs }].map((event) =>
+      at(5_000, event),
+    ),
   );
 });
 
