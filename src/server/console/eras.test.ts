@@ -22,7 +22,7 @@ function open(originMs = startMs) {
     send,
     program: (ms, id, status, name = id) => add("program", ms, { id, name, host: "pi", status }),
     step: (ms, clockStepMs) => send(ms, "other", 0, { topic: "a.Other.json", clockStepMs }),
-    async plotted(toMs) {
+    plotted: async (toMs) => {
       const query = { topic, field: "celsius", bucketCount: 1_000, toMs: originMs + toMs };
       const { lines } = await handlers.plot({ ...query, spanMs: 1_000 });
       return lines.map(({ values }) => values.at(-1));
@@ -117,6 +117,25 @@ test("Messages lists a snapshot only if its value is news", async () => {
   send(2, "probe", 2, snapshot);
   send(3, "restarted probe", 2, snapshot);
   send(4, "restarted probe", 3, snapshot);
+  send(5, "probe", 2, snapshot);
   const { messages } = await handlers.messages({ topic, limit: 9 });
   expect(messages.map(({ timeMs }) => timeMs - startMs)).toEqual([4, 1, 0]);
+});
+
+test("a setting of two senders has one sparkline, and each message its true predecessor", async () => {
+  const { live, handlers, add, send } = open();
+  for (const sender of ["cooling", "site"])
+    add("type", 0, { topic, sender, kept: { ...keptByTank, isDurable: true } });
+  send(0, "site", 14, { key: "A" });
+  send(10_000, "cooling", 13, { key: "A" });
+  send(20_000, "site", 12, { key: "A" });
+  const [{ spark }] = await handlers.rows({ rows: [{ topic, key: "A" }] });
+  expect([...new Set(spark)].filter((value) => value !== null)).toEqual([14, 13, 12]);
+
+  send(21_000, "cooling", 11, { key: "A" });
+  const { log } = live.current.types.get(topic);
+  while (log.droppedCount < 4) log.dropOldest();
+  send(22_000, "site", 10, { key: "A" });
+  const { messages } = await handlers.messages({ topic, limit: 1 });
+  expect(JSON.parse(messages[0].previousJson).celsius).toBe(11);
 });

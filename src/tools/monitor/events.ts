@@ -168,7 +168,7 @@ export interface ProgramEvent extends Timed {
    * A silent program that returns has `joined` again.
    */
   readonly status: "running" | "joined" | "closed" | "silent";
-  /** When it closed or fell silent, if this event only says what holds at the start of a span or a part. */
+  /** When it closed or fell silent, if that was before `timeMs`. */
   readonly sinceMs?: number | undefined;
   /** @internal In send order: true if the recorder saw the program only later. Recordings do not store it. */
   readonly isBackdated?: true | undefined;

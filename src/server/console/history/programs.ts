@@ -1,5 +1,6 @@
 /** The programs that have been on the network, and when they came and went. */
-import type { ProgramEvent } from "plexo/monitor";
+import type { ProgramEvent, StatusEvent } from "plexo/monitor";
+import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import { limits, type Thinning } from "./limits.ts";
 import { countEarly, lastAt } from "./sorted.ts";
 
@@ -13,6 +14,8 @@ const silenceMs = 6_000;
 export class Programs {
   /** In the order of their last change. */
   readonly #changes = new Map<string, ProgramChange[]>();
+  /** When a value of a program last turned stale for lack of its sender. */
+  readonly #valueLosses = new Map<string, number>();
   readonly #thinning: Thinning;
 
   constructor(thinning: Thinning) {
@@ -24,10 +27,24 @@ export class Programs {
     this.#changes.delete(event.id);
     if (this.#changes.size >= limits.programsMax) this.#forgetOne();
     this.#changes.set(event.id, changes);
-    if (changes.push({ ...event, serial }) > limits.changesMax) {
+    if (changes.push({ ...event, ...this.#sinceOf(event), serial }) > limits.changesMax) {
       changes.shift();
       this.#thinning.note("programs");
     }
+  }
+
+  addStatus({ sender, status, timeMs, sinceMs = timeMs }: StatusEvent): void {
+    if (sender === undefined || (status !== "silent" && status !== "connection-lost")) return;
+    if (sinceMs > (this.#valueLosses.get(sender) ?? -Infinity) + silenceMs)
+      evictOldest(this.#valueLosses.set(sender, sinceMs), limits.programsMax);
+  }
+
+  /** A program's values show its failure first, so their time counts. */
+  #sinceOf({ id, status, timeMs, sinceMs = timeMs }: ProgramEvent): { sinceMs?: number } {
+    const lostMs = this.#valueLosses.get(id) ?? -Infinity;
+    this.#valueLosses.delete(id);
+    const isSame = status === "silent" && lostMs <= sinceMs && sinceMs - lostMs <= silenceMs;
+    return isSame ? { sinceMs: lostMs } : {};
   }
 
   nameOf(id: string | undefined): string | undefined {

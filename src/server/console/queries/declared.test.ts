@@ -36,7 +36,7 @@ function open() {
   return {
     plot,
     /** Begins a history as a span of a log does. */
-    split(second: number) {
+    split: (second: number) => {
       const timeMs = msOf(second);
       const opening = [...live.current.events(timeMs, timeMs)];
       live.next(timeMs);

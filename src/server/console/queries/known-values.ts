@@ -9,7 +9,7 @@ import type { TypeHistory } from "../history/type-history.ts";
 export class KnownValues {
   readonly #own: TypeHistory;
   readonly #earlier: readonly TypeHistory[];
-  /** By key and payload: since when that is the last value of a sender. */
+  /** By key and payload: the first time of a sender whose last value that is. */
   readonly #lastValues = new Map<string | undefined, Map<string, number>>();
 
   /** @param earlier The type in the histories before `own`, the latest first. */
@@ -18,7 +18,7 @@ export class KnownValues {
     this.#earlier = earlier;
   }
 
-  /** Whether its sender had that value before, or another sender has ended with it, as before a restart. */
+  /** Whether its sender had that value before, or an earlier sender has ended with it, as before a restart. */
   hadValueOf(snapshot: StoredMessage): boolean {
     const { source, timeMs } = snapshot;
     const text = textOf(snapshot);
@@ -35,7 +35,7 @@ export class KnownValues {
       for (const source of sourcesOf(type, key)) {
         const last = source.messageAt(Infinity);
         if (last === undefined) continue;
-        const [text, sinceMs] = [textOf(last), type === previous ? -Infinity : last.timeMs];
+        const [text, sinceMs] = [textOf(last), type === previous ? -Infinity : source.firstMs];
         values.set(text, Math.min(values.get(text) ?? Infinity, sinceMs));
       }
     }

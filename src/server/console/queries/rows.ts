@@ -5,10 +5,11 @@ import { currentOf, type Reading } from "../history/line.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import type { Context } from "./context.ts";
 import { entityNameOf, isDeviceCommand } from "./devices.ts";
+import { groupsOf, pointsInForce } from "./durable-lines.ts";
 import { rankedFields, statesOf } from "./fields.ts";
 import { keyCountOf, linesAt, stalenessOf, unseenAt } from "./lines.ts";
 import { isMisspelt } from "./near-names.ts";
-import { chainsOf, piecesOf } from "./pieces.ts";
+import { chainsOf, type Piece, piecesOf } from "./pieces.ts";
 import { endAtStale, pointsOf } from "./plot.ts";
 import { readerOf } from "./readings.ts";
 import { answerTopicOf, respondersOf } from "./requests.ts";
@@ -93,19 +94,28 @@ function sparkOf(
   const query = { topic: type.topic, key: track.origin.key, field: field.path };
   const pieces = all
     .flatMap((context) => piecesOf(context, query, toMs))
-    .filter((each) => each.senderId === track.origin.sender.id && each.field.kind === field.kind);
-  const chain = chainsOf(pieces).find((each) => each.some((piece) => piece.series === series));
+    .filter((each) => each.field.kind === field.kind)
+    // As in the plot, the senders of a durable value share one line.
+    .filter((each) => type.kept?.isDurable || each.senderId === track.origin.sender.id);
+  const isOwn = (chain: readonly Piece[]): boolean => chain.some((each) => each.series === series);
+  const group = groupsOf(chainsOf(pieces)).find((each) => each.some(isOwn)) ?? [];
+  const chain = group.find(isOwn);
   if (chain === undefined) return {};
   // A young type fills the whole width.
-  const ageMs = toMs - (chain[0]?.series.firstMs ?? toMs);
+  const ageMs = toMs - Math.min(toMs, ...group.map(([first]) => first?.series.firstMs ?? toMs));
   const { usualMs } = chain.findLast((each) => each.track.count >= 5)?.track ?? track;
   const wanted = Math.round(Math.log2(Math.max(8, (sparkReadingCount * usualMs) / 7_500)));
   const fitting = Math.ceil(Math.log2(Math.max(1, ageMs / 7_500)));
   const widthMs = (7_500 * 2 ** Math.min(wanted, fitting)) / sparkPointCount;
   const fromMs = (Math.floor(toMs / widthMs) + 1 - sparkPointCount) * widthMs;
   const slots = Array.from({ length: sparkPointCount + 1 }, (): number[] => []);
-  const states = [...new Set(chain.flatMap((each) => statesOf(each.type, each.field) ?? []))];
-  const points = pointsOf(chain, { fromMs, toMs, widthMs }, states);
+  const states = [
+    ...new Set(group.flat().flatMap((each) => statesOf(each.type, each.field) ?? [])),
+  ];
+  const span = { fromMs, toMs, widthMs };
+  const points = pointsInForce(
+    group.map((each) => ({ chain: each, ...pointsOf(each, span, states) })),
+  );
   const last = chain.at(-1);
   if (last !== undefined) endAtStale(last, points, stalenessOf({ problem }));
   const { times, values: read } = points;

@@ -7,6 +7,9 @@ import type { RunningConsole } from "../../../support/console/running-console.ts
 import { makeFolder } from "../../../support/console/running-serve.ts";
 
 export const topicOf = (name) => `dev.brewery.${name}.json`;
+export function expectSoon(read) {
+  return expect.poll(read);
+}
 const valuesIn = (text) => (text.match(/\b1\d{3}\.25\b/g) ?? []).map(Number);
 const ascending = (one, other) => one - other;
 
@@ -52,16 +55,16 @@ export class Ledger {
   async arrived(page: RunningConsole): Promise<void> {
     for (const [name, sent] of Object.entries(this.sent)) {
       const listed = async () => valuesIn(JSON.stringify(await this.listed(page, name)));
-      if (sent.length > 0) await expect.poll(listed).toContain(sent.at(-1));
+      if (sent.length > 0) await expectSoon(listed).toContain(sent.at(-1));
     }
-    await expect.poll(() => page.call("status", {})).not.toHaveProperty("loadedShare");
+    await expectSoon(() => page.call("status", {})).not.toHaveProperty("loadedShare");
   }
 
   /** Waits until a console that has just started has the kept values of the network. */
   async settled(page: RunningConsole): Promise<void> {
     const query = { topic: topicOf("SetPoint"), limit: 1 };
     const current = async () => (await page.call("values", query)).entries[0];
-    await expect.poll(current).toMatchObject({ exactText: String(this.sent.SetPoint.at(-1)) });
+    await expectSoon(current).toMatchObject({ exactText: String(this.sent.SetPoint.at(-1)) });
   }
 
   /** Does not stop at the first wrong view. */

@@ -38,7 +38,7 @@ test("a recording of five days shows what was sent", async () => {
     sinceMs: timeMs + 1,
   });
   await program("doomed", "silent");
-  ledger.failure = { staleMs: timeMs - 1, silentMs: timeMs };
+  ledger.failure = { staleMs: timeMs - 1, silentMs: timeMs - 1 };
   await send("cooling", "SetPoint", "A");
   for (let count = 1; count <= 12_000; count++) {
     timeMs += 36_000;

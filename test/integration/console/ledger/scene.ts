@@ -6,13 +6,13 @@ import { fileURLToPath } from "node:url";
 import { Neuron, openGanglion, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { fileStore } from "plexo/store";
-import { expect, onTestFinished } from "vitest";
+import { assert, expect, onTestFinished } from "vitest";
 import * as z from "zod";
 import { startProgram } from "../../../support/console/network.ts";
 import { type RunningConsole, startConsole } from "../../../support/console/running-console.ts";
 import { makeFolder, startServe } from "../../../support/console/running-serve.ts";
 import { endWithUs } from "../../../support/end-with-us.ts";
-import { Ledger, topicOf } from "./ledger.ts";
+import { expectSoon, Ledger, topicOf } from "./ledger.ts";
 
 const typeOf = (name, schema, options) =>
   new Neuron(name, "dev.brewery", jsonCodec(schema), options);
@@ -53,7 +53,7 @@ export class Scene {
     this.#probe = await startProgram("probe", this.via);
     cooling.react(types.SetPoint, () => {});
     const names = async () => (await page.call("graph", {})).programs.map(({ name }) => name);
-    await expect.poll(names).toEqual(expect.arrayContaining(["cooling", "probe"]));
+    await expectSoon(names).toEqual(expect.arrayContaining(["cooling", "probe"]));
     for (const [plexus, name] of [
       [cooling, "SetPoint"],
       [this.#probe, "Temperature"],
@@ -71,11 +71,12 @@ export class Scene {
     endWithUs(doomed);
     onTestFinished(() => void doomed.kill("SIGKILL"));
     await ledger.arrived(page);
-    await expect.poll(names).toContain("doomed");
+    await expectSoon(names).toContain("doomed");
     doomed.kill("SIGKILL");
     const number = expect.any(Number);
-    await expect.poll(() => ledger.failureIn(page)).toEqual({ silentMs: number, staleMs: number });
+    await expectSoon(() => ledger.failureIn(page)).toEqual({ silentMs: number, staleMs: number });
     ledger.failure = await ledger.failureIn(page);
+    assert.equal(ledger.failure.silentMs, ledger.failure.staleMs, "the failure has two times");
   }
 
   /** Sends some values. The console of `plexo serve` also changes the set-point. */
@@ -121,7 +122,7 @@ export class Scene {
     const query = { topic: Air.name, field: "n", bucketCount: 10_000 };
     const plotted = async () =>
       (await page.call("plot", query)).lines.flatMap(({ values }) => values);
-    await expect.poll(plotted).toContain(missed);
+    await expectSoon(plotted).toContain(missed);
   }
 
   /** Passes a command to clock.js, and waits until the log has taken over the last alert. */
@@ -132,7 +133,7 @@ export class Scene {
     // The log leaves the last two seconds to the live history.
     await sleep(2_500);
     page.command.child.stdin.write(`${command}\n`);
-    await expect.poll(lastId).not.toBe(before);
+    await expectSoon(lastId).not.toBe(before);
   }
 
   /** Sets the clock of the console's machine, and waits until the console has noticed that. */
@@ -144,7 +145,7 @@ export class Scene {
       await this.#probe.transmit(Filler, "");
       return Math.abs((await offsetMs()) - wantedMs) < Math.abs(stepMs) / 2;
     };
-    await expect.poll(isNear).toBe(true);
+    await expectSoon(isNear).toBe(true);
   }
 
   async #send(plexus: Plexus, name: keyof typeof types, tank: string): Promise<void> {
