@@ -62,3 +62,9 @@ export function subscribe(prefix: string): string {
 export function cancel(prefix: string): string {
   return hexOf(encodeCancel(new TextEncoder().encode(prefix), "3.1"));
 }
+
+/** A message between plexo peers, with a short topic name and no topic number. */
+export function compact(topic: string, payload: string): string {
+  const named = 0x01;
+  return frame(hexOf(Buffer.from([named, 0, topic.length, ...Buffer.from(topic + payload)])));
+}

@@ -65,7 +65,7 @@ test("a kept value with malformed fields is dropped, and harms nobody on its way
   await far.close();
 });
 
-test("a malformed note about a question is dropped, and the next question is answered", async () => {
+test("a malformed list of recent calls is dropped, and the next question is answered", async () => {
   const [near, far] = await openPair();
   const storehouse = openPlexus({ ganglia: [near] });
   const Stock = new Question(Door, new Neuron("Stock", home, jsonCodec()));
@@ -75,7 +75,7 @@ test("a malformed note about a question is dropped, and the next question is ans
   const { from: to } = await asked;
   const incidents = incidentsOf(storehouse);
   const head = { kind: "letter", topic: answersTopic, from: "00000000000000aa", hops: 0, to: [to] };
-  const letter = { ...head, content: Buffer.of(1, 255) };
+  const letter = { ...head, content: Buffer.of(8, 255) };
   void talk.say(answersTopic, encodeKeptMessage(letter), undefined);
   expect((await incidents.next("dropped")).reason).toBe("malformed");
   expect(await storehouse.ask(Stock, { name: "front" })).toBe(3);

@@ -9,7 +9,7 @@ import { Plexus } from "../../../../src/plexus/plexus.ts";
 import { until } from "../../../../src/testing/until.ts";
 import { WirePeer } from "../../../support/zmtp/endpoints.ts";
 import { greeting31, readyPair } from "../../../support/zmtp/recorder.ts";
-import { command, envelope, ping, ready } from "../../hostile/frames.ts";
+import { command, compact, envelope, ping, ready } from "../../hostile/frames.ts";
 
 const namespace = new Namespace("dev.plexo.test");
 const Ale = new Neuron("Ale", namespace, stringCodec);
@@ -95,7 +95,7 @@ test("is dropped when its connection is gone", async () => {
   other.on("incident", () => {});
   const join = async (): Promise<WirePeer> => {
     const joined = await WirePeer.connect(other.address);
-    joined.send(greeting31 + ready("PAIR", ".abc") + ping() + envelope(Ale.name, "1"));
+    joined.send(greeting31 + ready("PAIR", ".abc") + ping() + compact(Ale.name, "1"));
     await until("the PING is answered", () => joined.rest.includes(command("PONG")));
     return joined;
   };
