@@ -1,9 +1,19 @@
-/** Keeps who may read a file when another file replaces it. */
+/** Who may read a file, also after another file has replaced it. */
 import type { Stats } from "node:fs";
 import { chmod, chown } from "node:fs/promises";
 
+export const privateMode = 0o600;
+
+/** Whether every user has access. The usual umask allows that, so it shows no choice of the owner. */
+export function isPublic(mode: number): boolean {
+  return (mode & 0o007) !== 0;
+}
+
 /** Gives `path` the mode of `original`, and its owner and group as far as this user may. */
-export async function copyAccess({ mode, uid, gid }: Stats, path: string): Promise<void> {
+export async function copyAccess(
+  { mode, uid, gid }: Pick<Stats, "mode" | "uid" | "gid">,
+  path: string,
+): Promise<void> {
   const hasGroup = await chown(path, uid, gid)
     .catch(() => chown(path, -1, gid))
     .then(

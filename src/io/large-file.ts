@@ -1,11 +1,14 @@
-/** Files that are too large for memory: one is written from start to end, the other read by offset. */
+/**
+ * Files that are too large for memory: one is written from start to end, the other read by offset.
+ * They hold recorded messages, so those written here are private.
+ */
 import { randomUUID } from "node:crypto";
 import { closeSync, constants, fstatSync, openSync, readSync } from "node:fs";
 import { type FileHandle, open, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { StoreError, UsageError } from "../util/errors.ts";
 import { flushEntry } from "./durable-file.ts";
-import { copyAccess } from "./file-access.ts";
+import { copyAccess, isPublic, privateMode } from "./file-access.ts";
 import { renameRetrying } from "./rename.ts";
 import { checkDestinations } from "./staging.ts";
 import { explainSystemError, hasErrorCode } from "./system-error.ts";
@@ -32,7 +35,10 @@ export class LargeFile {
   /** @throws {UsageError} if the file exists, unless `overwrite`. @throws {StoreError} */
   static async create(path: string, overwrite: boolean): Promise<LargeFile> {
     try {
-      return new LargeFile(path, await open(path, overwrite ? "w" : "wx"), 0);
+      const handle = await open(path, overwrite ? "w" : "wx", privateMode);
+      // Some disks (FAT) have no modes, and only a file's owner may change them.
+      if (overwrite) await makePrivateIfPublic(handle).catch(() => {});
+      return new LargeFile(path, handle, 0);
     } catch (cause) {
       throw hasErrorCode(cause, "EEXIST") ? existsError(path) : fileError("write", path, cause);
     }
@@ -42,7 +48,7 @@ export class LargeFile {
   static async temporary(path: string): Promise<LargeFile> {
     const name = temporaryPathOf(path);
     try {
-      const handle = await open(name, "wx+");
+      const handle = await open(name, "wx+", privateMode);
       await rm(name);
       return new LargeFile(path, handle, 0);
     } catch (cause) {
@@ -151,12 +157,12 @@ export async function peekAt<T>(path: string, use: (file: ReadableFile) => Promi
 
 /**
  * Has `write` fill an empty temporary file, and gives that the name `path` only when it is complete.
- * It gets the mode of the file that it replaces, or else is as private as `sourcePath`.
+ * It is private, or has the mode of the file that it replaces unless that was public.
  * @throws {UsageError} if the file exists, unless `overwrite`. @throws {StoreError}
  */
 export async function writeAtomically(
   path: string,
-  { overwrite, sourcePath }: { readonly overwrite: boolean; readonly sourcePath: string },
+  { overwrite }: { readonly overwrite: boolean },
   write: (temporaryPath: string) => Promise<void>,
 ): Promise<void> {
   // A rename would replace a link or a device itself.
@@ -165,17 +171,17 @@ export async function writeAtomically(
   else await (await LargeFile.create(path, false)).close();
   const temporaryPath = temporaryPathOf(path);
   try {
-    const statOf = (each: string) => stat(each).catch(() => undefined);
-    const replaced = overwrite ? await statOf(path) : undefined;
-    // The copy is private from its first byte. If the source is missing, `write` reports that.
-    const shared = replaced === undefined ? ((await statOf(sourcePath))?.mode ?? 0) & 0o066 : 0;
-    await writeFile(temporaryPath, "", { flag: "wx", mode: 0o600 | shared }).catch(
+    const replaced = overwrite ? await stat(path).catch(() => undefined) : undefined;
+    await writeFile(temporaryPath, "", { flag: "wx", mode: privateMode }).catch(
       (cause: unknown) => {
         throw fileError("write", path, cause);
       },
     );
     await write(temporaryPath);
-    if (replaced !== undefined) await copyAccess(replaced, temporaryPath);
+    if (replaced !== undefined) {
+      const { uid, gid, mode } = replaced;
+      await copyAccess({ uid, gid, mode: isPublic(mode) ? privateMode : mode }, temporaryPath);
+    }
     await renameRetrying(temporaryPath, path).catch((cause: unknown) => {
       throw fileError("write", path, cause);
     });
@@ -185,6 +191,12 @@ export async function writeAtomically(
     throw error;
   }
   await syncName(path);
+}
+
+/** A device such as /dev/null keeps its mode. */
+async function makePrivateIfPublic(handle: FileHandle): Promise<void> {
+  const stats = await handle.stat();
+  if (stats.isFile() && isPublic(stats.mode)) await handle.chmod(privateMode);
 }
 
 /** Whether `writeAtomically` failed as it does on Windows while any program has the old file open. */

@@ -47,9 +47,7 @@ const writers = {
   "DurableFile.replace": () => file.replace([bytes]),
   "DurableFile.replaceSync": async () => file.replaceSync([bytes]),
   writeAtomically: () =>
-    writeAtomically(file.path, { overwrite: true, sourcePath: file.path }, (path) =>
-      fs.promises.writeFile(path, bytes),
-    ),
+    writeAtomically(file.path, { overwrite: true }, (path) => fs.promises.writeFile(path, bytes)),
   "Staging.publish": async () => {
     const staging = await Staging.beside(file.path);
     const staged = await staging.create();

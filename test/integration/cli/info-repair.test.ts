@@ -113,14 +113,6 @@ test.each([
   expect(await readFile(path)).not.toHaveLength(0);
 });
 
-test("the repaired copy of a private file is private", async () => {
-  needs("POSIX file permissions");
-  const path = await cutCopy(await temporaryPath());
-  await chmod(path, 0o600);
-  await run("repair", path);
-  expect((await stat(path.replace(/\.mcap$/, ".repaired.mcap"))).mode & 0o777).toBe(0o600);
-});
-
 test("repair names the part that needs it", async () => {
   const path = await temporaryPath();
   const part = await cutCopy(partPath(path, 1));

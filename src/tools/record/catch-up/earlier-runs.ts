@@ -92,7 +92,7 @@ export class EarlierRuns {
       timeMs,
       ...ledger,
     };
-    await writeAtomically(this.#path, { overwrite: true, sourcePath: partPath }, async (path) => {
+    await writeAtomically(this.#path, { overwrite: true }, async (path) => {
       const file = await LargeFile.create(path, true);
       try {
         await file.append([bytesOfJson(checkpoint)]);

@@ -76,7 +76,7 @@ export async function rewrite(
 ): Promise<void> {
   const zstd = await loadZstd();
   const { RollupBuilder } = await import("../rollup/builder.ts");
-  await writeAtomically(target, { overwrite, sourcePath: path }, async (temporaryPath) => {
+  await writeAtomically(target, { overwrite }, async (temporaryPath) => {
     const part = await Part.open(path, zstd, { signal });
     const types = new Map<string, TypeEvent>();
     let damagedCount = 0;
