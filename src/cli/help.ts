@@ -254,9 +254,9 @@ Examples:
 export const answerHelp: string = `
 The command runs once for each request, which it reads as one line. Its output
 is the reply, written like a message of send. If it exits with a code other
-than 0, the requester gets the end of its standard error. If the requester stops
-waiting, the command gets SIGTERM; on Windows it is killed. On Windows it may
-also be a .cmd or .bat file.
+than 0, the requester learns only that it failed; its standard error is printed
+here. If the requester stops waiting, the command gets SIGTERM; on Windows it is
+killed. On Windows it may also be a .cmd or .bat file.
 
 Ctrl-C stops answer.
 

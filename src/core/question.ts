@@ -129,7 +129,8 @@ export interface QuestionCall {
 
 /**
  * A request handler. It returns the reply, a promise of the reply, or an async iterable for a
- * streamed reply. Anything it throws reaches the requester as an `AnswerError`.
+ * streamed reply. An `AnswerError` that it throws reaches the requester. Any other error becomes an
+ * incident, and the requester learns only that the handler failed.
  */
 export type Answerer<Asked, Answered> = (
   question: Asked,

@@ -8,12 +8,20 @@ import type { Question } from "./question.ts";
 const unreadableStatus = 400;
 const noData = new Uint8Array(0);
 
-/** Reports what was thrown unless it is an `AnswerError`, and returns what the requester learns. */
+/**
+ * Returns what the requester learns. Only an `AnswerError` is meant for it. Any other error may
+ * quote a query or a secret, so it is reported here instead.
+ */
 export function failureOf(
   question: Question,
   cause: unknown,
   report: (cause: unknown) => void,
 ): Failure {
+  if (!(cause instanceof AnswerError)) {
+    report(cause);
+    const message = `the handler of ${question.asked.name} failed; the responder's log has the reason`;
+    return { name: "Error", message, data: noData };
+  }
   const isSecret =
     question.asked.codec.isSecret === true || question.answered.codec.isSecret === true;
   // Unlike the two types, errors are not encrypted.
@@ -21,12 +29,7 @@ export function failureOf(
     ? new AnswerError("the handler failed; the reason is withheld because its type is encrypted")
     : cause;
   const message = reasonOf(exposed);
-  const name =
-    exposed instanceof Error && typeof exposed.name === "string" ? exposed.name : "Error";
-  if (!(cause instanceof AnswerError)) {
-    report(cause);
-    return { name, message, data: noData };
-  }
+  const name = typeof exposed.name === "string" ? exposed.name : "Error";
   // A subclass may have a `status` of its own kind.
   const status =
     Number.isSafeInteger(cause.status) && Number(cause.status) > 0 ? cause.status : undefined;

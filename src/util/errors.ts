@@ -142,9 +142,9 @@ export interface AnswerErrorOptions<Data> extends PlexoErrorOptions {
 }
 
 /**
- * A request handler failed. Throw one in a handler to send `data` and `status` along with the
- * message; `Question.error` creates one with type-checked data. The requester gets an `AnswerError`
- * regardless of what the handler threw.
+ * A request handler failed. Throw one in a handler to send a message, `data` and `status`;
+ * `Question.error` creates one with type-checked data. If the handler throws any other error, the
+ * requester gets an `AnswerError` without that error's text.
  */
 export class AnswerError<Data = unknown> extends PlexoError {
   static {
@@ -156,7 +156,7 @@ export class AnswerError<Data = unknown> extends PlexoError {
   readonly data: Data;
   /** The status code from the handler or the NATS service, if any. */
   readonly status?: number | undefined;
-  /** The name of the error that the handler threw, such as `TypeError` or `AnswerError`. */
+  /** The `name` of the `AnswerError` that the handler threw, or `Error` if it threw another error. */
   readonly thrownName: string;
 
   /** @throws {UsageError} if `status` is not a whole number above 0. */

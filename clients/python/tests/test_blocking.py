@@ -75,15 +75,16 @@ def test_an_expired_request_does_not_start_behind_a_blocked_handler(blocking, ty
 
 
 @pytest.mark.parametrize("error", [ValueError, StopIteration, SystemExit])
-def test_a_handler_survives_its_error(blocking, types, error):
+def test_a_handler_survives_its_error(blocking, types, error, caplog):
     def handle(value):
         if value == A:
             raise error
         return "on"
 
     blocking.answer(types.cool, handle)
-    with pytest.raises(AnswerError, match=error.__name__):
+    with pytest.raises(AnswerError, match="the responder's log has the reason"):
         blocking.ask(types.cool, A)
+    assert error.__name__ in caplog.text
     assert blocking.ask(types.cool, B) == "on"
 
 

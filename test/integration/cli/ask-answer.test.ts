@@ -17,9 +17,11 @@ const Level = new Neuron("Level", brewery, jsonCodec<{ bottles: number }>());
 const Count = new Question(Stock, Level);
 const way = async () => `pair://127.0.0.1:${await freePort()}`;
 
-/** Answers with what this script prints, until the test is over. */
+/** Answers with what this script prints, until the test is over. The result reads its standard error. */
 async function startAnswer(url: string, script: string, ...options: readonly string[]) {
   const shell = new TestShell();
+  let printed = "";
+  shell.stderr.on("data", (text) => (printed += String(text)));
   const isReady = new Promise<void>((resolve) => {
     shell.stderr.on("data", (text) => String(text).includes("answering") && resolve());
   });
@@ -30,6 +32,7 @@ async function startAnswer(url: string, script: string, ...options: readonly str
     expect((await outcome).exitCode).toBe(0);
   });
   await isReady;
+  return () => printed;
 }
 
 const counting = `
@@ -39,13 +42,15 @@ const counting = `
 
 test("a command answers, and what it is asked stays text", async () => {
   const url = await way();
-  await startAnswer(`${url}?bind`, counting);
+  const responderLog = await startAnswer(`${url}?bind`, counting);
   const ask = (tank: string) =>
     new TestShell().run("ask", Stock.name, JSON.stringify({ tank }), "--via", url);
   expect(await ask("A $(ls) ';")).toEqual({ exitCode: 0, stdout: '{"bottles":10}\n', stderr: "" });
   const { exitCode, stdout, stderr } = await ask("Z");
   expect([exitCode, stdout]).toEqual([1, ""]);
-  expect(stderr).toMatch(/ended with 3: no such tank/);
+  expect(stderr).toContain("the responder's log has the reason");
+  expect(stderr).not.toContain("no such tank");
+  expect(responderLog()).toMatch(/no such tank[^]*ended with 3/);
 });
 
 test("a compressed reply is printed as its value", async () => {

@@ -34,7 +34,7 @@ test("the queue of a slow handler", async () => {
 test("the open requests of a client, also failed ones", async () => {
   const site = await serve({ queueBytesMax: 1 });
   await site.plexus.answer(SetTarget, ({ celsius }) => {
-    if (celsius < 0) throw new Error("too cold");
+    if (celsius < 0) throw SetTarget.error("too cold");
     return "set";
   }).ready;
   const { client } = await visit(site);

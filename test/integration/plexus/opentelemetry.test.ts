@@ -66,7 +66,7 @@ test("a reply stream stays in its span, which records a late failure", async () 
   const { front, back, spanOf } = await startServices();
   await back.answer(Pay, async function* () {
     yield 1;
-    throw new Error(`no credit for ${activeTenant()}`);
+    throw Pay.error(`no credit for ${activeTenant()}`);
   }).ready;
   const reply = context.with(contextOf("a"), () => front.ask(Pay, 7, patient));
   await expect(reply).rejects.toThrow("no credit for a");

@@ -1,4 +1,5 @@
 /** How a message's schema id travels, and how a subscriber finds the schema. */
+import { AnswerError } from "plexo";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { z } from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
@@ -395,7 +396,7 @@ describe("requests", () => {
   test("the parts of a reply and its error stay in order while the schema is fetched", async () => {
     const panel = await dosing(async function* () {
       yield* [1, 2, 3];
-      throw new Error("empty");
+      throw new AnswerError("empty");
     });
     const parts = [];
     for await (const { value, error } of panel.askAll(dosingIn("l", "L"), 2)) {

@@ -1,5 +1,5 @@
 /** A program for the console to observe and to command, and the checks that every transport passes. */
-import { Namespace, Neuron, type Plexus, Question } from "plexo";
+import { AnswerError, Namespace, Neuron, type Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect } from "vitest";
 import * as z from "zod";
@@ -21,7 +21,7 @@ export async function startBrewery(plexus: Plexus) {
   plexus.react(valve, (value) => void valves.push(value));
   plexus.answer(new Question(ping, pong), (value) => {
     pings.push(value);
-    if (value < 0) throw new Error("too low");
+    if (value < 0) throw new AnswerError("too low");
     return value + 1;
   });
   await plexus.transmit(level, 7);

@@ -1,4 +1,4 @@
-/** A reply that cannot be delivered ends its request with the reason, and not with a timeout. */
+/** A reply that cannot be delivered ends its request with an error, and not with a timeout. */
 import { AnswerError, openGanglion } from "plexo";
 import { expect, test } from "vitest";
 import {
@@ -18,7 +18,10 @@ test("a ganglion that ignores the reply type carries no reply", async () => {
   const store = quietPlexus([await openGanglion(`pair://${address}?bind`, { ignored: [Receipt] })]);
   const till = quietPlexus([await openGanglion(`pair://${address}`)]);
   await store.answer(Pay, () => "secret").ready;
-  await expect(till.ask(Pay, 1, patient)).rejects.toThrow(/does not carry dev.shop.Receipt/);
+  const reports = [];
+  store.on("incident", ({ message }) => reports.push(message));
+  await expect(till.ask(Pay, 1, patient)).rejects.toThrow("the responder's log has the reason");
+  expect(reports).toContainEqual(expect.stringContaining("does not carry dev.shop.Receipt"));
 });
 
 test.each(["NOT_FOUND", -1, 1.5])(

@@ -44,7 +44,7 @@ test("who asks itself is answered, too", async () => {
   expect(await plexus.ask(Count, { tank: "A" })).toEqual({ bottles: 7 });
 });
 
-test("what the answerer throws arrives with its name, message and data", async () => {
+test("only an AnswerError arrives with its name, message and data", async () => {
   const { cellar, office } = await openTwo(({ tank }) => {
     if (tank === "") throw new TypeError("no tank");
     throw new AnswerError("empty", { data: { tank } });
@@ -54,8 +54,8 @@ test("what the answerer throws arrives with its name, message and data", async (
   const error = await cellar.ask(Count, { tank: "" }).catch((cause) => cause);
   expect(error).toMatchObject({
     code: "PLEXO_ANSWER",
-    thrownName: "TypeError",
-    message: "no tank",
+    thrownName: "Error",
+    message: `the handler of ${Stock.name} failed; the responder's log has the reason`,
   });
   expect(incidents).toEqual(["reactant-failed"]);
   const other = await cellar.ask(Count, { tank: "A" }).catch((cause) => cause);
@@ -214,7 +214,7 @@ test("a question may wait for ever, and an error without data is not one with da
     ["B", "C"].map((tank) => ask(tank).catch((cause) => cause)),
   );
   expect([meant, slip].map((each) => Pour.failedWith(each))).toEqual([true, false]);
-  expect(slip.message).toContain("a slip");
+  expect(slip.message).toContain("the responder's log has the reason");
 });
 
 test("what an answerer says of an encrypted type is not told in clear", async () => {

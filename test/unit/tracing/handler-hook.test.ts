@@ -94,7 +94,12 @@ test.each([
   const [responder, subscriber] = [hooked(hook), hooked(hook)];
   const handler = vi.fn(handle);
   responder.answer(Pay, handler);
-  await expect(responder.ask(Pay, 7, patient)).rejects.toThrow(text);
+  const reports = [];
+  responder.on("incident", ({ message }) => reports.push(message));
+  const isAnswerError = text === "refused";
+  const reply = responder.ask(Pay, 7, patient);
+  await expect(reply).rejects.toThrow(isAnswerError ? text : "the responder's log has the reason");
+  expect(reports).toEqual(isAnswerError ? [] : [expect.stringContaining(text)]);
   subscriber.react(Charge, handler);
   const incident = new Promise((resolve) => subscriber.on("incident", resolve));
   await subscriber.transmit(Charge, 7);

@@ -31,7 +31,7 @@ class NoAnswerError(PlexoError):
 
 
 class AnswerError(PlexoError):
-    """A request's handler has failed. A handler raises it to send a `status` or JSON `data`."""
+    """A request's handler has failed. Only with this error can it send a message or `data`."""
 
     def __init__(
         self,

@@ -1,5 +1,5 @@
 /** `plexo answer`: replies to each request with the output of a command. */
-import { AnswerError, Plexus } from "plexo";
+import { Plexus } from "plexo";
 import { rawQuestion } from "../../../server/catalog/raw-question.ts";
 import { describeTransports } from "../../connect/listen.ts";
 import { ProgramFinder } from "../../connect/program-finder.ts";
@@ -46,7 +46,7 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
       const lineCount = text.split("\n").length;
       if (lineCount === 1) throw cause;
       const what = `${command[0]} has printed ${lineCount} lines that are not one value`;
-      throw new AnswerError(what, { cause });
+      throw new Error(what, { cause });
     }
   };
   const handler = async (payload: Uint8Array, { signal }: { readonly signal: AbortSignal }) => {
@@ -55,7 +55,7 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
     const text = printed.replace(/\r?\n$/, "");
     const reply = readReply(text);
     if (reply !== undefined) return reply;
-    throw new AnswerError(`${command[0]} has printed nothing`);
+    throw new Error(`${command[0]} has printed nothing`);
   };
   try {
     const via = chooseVia(options.via, shell.env);

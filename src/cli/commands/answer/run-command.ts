@@ -12,7 +12,6 @@ import { once } from "node:events";
 import { join } from "node:path";
 import process from "node:process";
 import type { Writable } from "node:stream";
-import { AnswerError } from "plexo";
 import { batchLineOf, findBatchFile } from "./batch-file.ts";
 
 export interface RunOptions {
@@ -25,12 +24,10 @@ export interface RunOptions {
 
 /** The longest accepted reply. */
 const outputBytesMax = 64 * 1024 * 1024;
-/** The requester gets this much of the end of the command's standard error. */
-const errorLengthMax = 500;
 
 /**
  * Resolves with the command's standard output.
- * @throws {AnswerError} if the command fails; the message has the end of its standard error.
+ * @throws {Error} if the command fails. It is no `AnswerError`, so the requester does not read it.
  */
 export async function runCommand(
   [file = "", ...args]: readonly string[],
@@ -38,7 +35,7 @@ export async function runCommand(
 ): Promise<string> {
   const child = await start(file, args);
   const chunks: Buffer[] = [];
-  let [byteCount, errorTail] = [0, ""];
+  let byteCount = 0;
   const overflow = new AbortController();
   child.stdout.on("data", (chunk: Buffer) => {
     byteCount += chunk.length;
@@ -48,26 +45,19 @@ export async function runCommand(
       child.stdout.destroy();
     }
   });
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    stderr.write(text);
-    errorTail = (errorTail + text).slice(-errorLengthMax);
-  });
+  child.stderr.setEncoding("utf8").on("data", (text: string) => stderr.write(text));
   // A command may end without reading the request.
   child.stdin.on("error", () => {});
   child.stdin.end(input);
   const end = await waitForExit(child, [signal, overflow.signal]);
   if (byteCount > outputBytesMax) {
-    throw new AnswerError(`${file} has printed more than ${outputBytesMax} bytes`);
+    throw new Error(`${file} has printed more than ${outputBytesMax} bytes`);
   }
   if (end === 0) return Buffer.concat(chunks).toString();
-  const words = errorTail.trim();
-  throw new AnswerError(`${file} ended with ${end}${words === "" ? "" : `: ${words}`}`);
+  throw new Error(`${file} ended with ${end}`);
 }
 
-/**
- * @throws {AnswerError} if the command cannot be started. Node throws some such errors, and emits
- *   others.
- */
+/** @throws {Error} if the command cannot be started. Node throws some such errors, and emits others. */
 async function start(
   file: string,
   args: readonly string[],
@@ -79,7 +69,7 @@ async function start(
     return child;
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    throw new AnswerError(`the command cannot be started: ${why}`, { cause });
+    throw new Error(`the command cannot be started: ${why}`, { cause });
   }
 }
 

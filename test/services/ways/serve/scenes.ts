@@ -107,7 +107,7 @@ export const scenes: readonly (Scene<WriterName, Stage> & { needsDeclaredType?: 
       const typed = { ...good, value: failing.typed };
       await expect(writer.ask(family, typed)).rejects.toThrow(/too little ice.*"left":2\.5}/);
       const unexpected = { ...good, value: failing.unexpected };
-      await expect(writer.ask(family, unexpected)).rejects.toThrow("the valve sticks");
+      await expect(writer.ask(family, unexpected)).rejects.toThrow("log has the reason");
       expect(await writer.ask(family, good)).toMatchObject({ ...good, value: good.value - 1 });
       await expectHandled(stage, typed, unexpected, good);
     },

@@ -50,9 +50,9 @@ test.each([
   ["has no name", [""]],
   ["is below a file", [join(process.execPath, "x")]],
   ["has a zero byte in an argument", [process.execPath, "\0"]],
-])("a command that %s fails with an AnswerError", async (_, command) => {
+])("a command that %s fails, and its requester does not learn why", async (_, command) => {
   const error = await run(command).catch((cause: unknown) => cause);
-  expect(error).toBeInstanceOf(AnswerError);
+  expect(error).not.toBeInstanceOf(AnswerError);
   expect(error.message).toMatch(/^the command cannot be started: /);
 });
 
