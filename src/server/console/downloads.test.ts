@@ -3,6 +3,7 @@ import { openRecording } from "plexo/record";
 import { expect, test } from "vitest";
 import { batchLines, writeBatch } from "../../../test/support/console/batch.ts";
 import { openHistory, startMs, topic } from "../../../test/support/console/events.ts";
+import { trustedReader } from "../catalog/rights.ts";
 import { Downloads } from "./downloads.ts";
 
 const downloadsOf = (source) =>
@@ -16,7 +17,7 @@ test("a third download is refused; a cancelled or failed one frees its slot and 
   const downloads = downloadsOfHistory(history, startMs);
   const paths: string[] = [];
   const run = (signal = new AbortController().signal) =>
-    downloads.run({ format: "mcap" }, signal, ({ path }) => {
+    downloads.run({ format: "mcap" }, trustedReader, signal, ({ path }) => {
       if (existsSync(path)) paths.push(path);
       return Promise.reject(new Error("disconnected"));
     });
@@ -48,7 +49,7 @@ test("a plot of days is read from rollups, which give the same rows", {
     });
     let text = "";
     const request = { format: "csv", lines: batchLines, timeZone: "Asia/Tokyo" };
-    await downloads.run(request, new AbortController().signal, ({ path }) => {
+    await downloads.run(request, trustedReader, new AbortController().signal, ({ path }) => {
       text = readFileSync(path, "utf8");
       return Promise.resolve();
     });
@@ -66,7 +67,7 @@ async function liveCellsOf({ history }: ReturnType<typeof openHistory>, count: n
   const downloads = downloadsOfHistory(history, startMs + 200_000);
   let rows: string[] = [];
   const request = { format: "csv", lines: [{ topic, field: "x", name: "x" }], timeZone: "UTC" };
-  await downloads.run(request, new AbortController().signal, ({ path }) => {
+  await downloads.run(request, trustedReader, new AbortController().signal, ({ path }) => {
     rows = readFileSync(path, "utf8").split("\r\n");
     return Promise.resolve();
   });

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { MonitorEvent } from "plexo/monitor";
 import type { Recording } from "plexo/record";
+import { mayRead, type Reader } from "../catalog/rights.ts";
 import type { DownloadRequest } from "./api.ts";
 import { downloadProblemOf } from "./calls.ts";
 import { safeNameOf, stampOf } from "./file-names.ts";
@@ -75,6 +76,7 @@ export class Downloads {
    */
   async run(
     request: unknown,
+    reader: Reader,
     signal: AbortSignal,
     send: (download: Download) => Promise<void>,
   ): Promise<void> {
@@ -87,7 +89,7 @@ export class Downloads {
     const checked = request as DownloadRequest;
     const running = inTemporaryFolder(async (folder) => {
       const write = (source: DownloadSource): Promise<Download> =>
-        this.#write(checked, source, folder, signal);
+        this.#write(checked, sourceFor(reader, source), folder, signal);
       await send(await this.#options.withSource(checked, signal, write));
     });
     this.#running.add(running);
@@ -147,6 +149,22 @@ export class Downloads {
       notes: [...notes, ...reading.notes, ...others.map((warning) => `${warning}.`)],
     };
   }
+}
+
+/** An untrusted reader's source has no `recorded`, because a table would read that past the check. */
+function sourceFor(reader: Reader, source: DownloadSource): DownloadSource {
+  if (reader.isTrusted) return source;
+  return {
+    span: source.span,
+    notes: source.notes ?? [],
+    async *events(topics, plot) {
+      const pauses = new Pauses();
+      for await (const event of source.events(topics, plot)) {
+        if (mayRead(reader, event)) yield event;
+        else if (pauses.isDue) await pauses.pause();
+      }
+    },
+  };
 }
 
 /** The events of a download. It counts what they lack, and lets other work run between them. */

@@ -13,7 +13,7 @@ import type { PageFile } from "./page-files.ts";
 
 export interface Tokens {
   readonly token: string;
-  /** Its holder cannot send or record. */
+  /** Its holder cannot send or record, and gets no requests or replies. */
   readonly readToken?: string | undefined;
 }
 
@@ -32,6 +32,7 @@ export interface Routes {
   /** Makes the file of a request, which is not validated yet. The file exists while `send` runs. */
   download(
     request: unknown,
+    access: Access,
     signal: AbortSignal,
     send: (download: Download) => Promise<void>,
   ): Promise<void>;
@@ -143,7 +144,7 @@ async function handle(
   if (path === "/download") {
     // The connection is idle while a large file is written.
     request.socket.setTimeout(0);
-    return await backend.download(body, closed.signal, (file) => sendFile(response, file));
+    return await backend.download(body, access, closed.signal, (file) => sendFile(response, file));
   }
   const results: Result[] = [];
   for (const each of callsIn(body)) {

@@ -10,6 +10,7 @@ import type { Grant } from "../../ganglion/websocket/permissions.ts";
 import type { LossEvent, MessageEvent } from "../../tools/monitor/events.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { holdBursts } from "../catalog/burst-cache.ts";
+import { mayRead } from "../catalog/rights.ts";
 import { valueJsonOf } from "../catalog/served-type.ts";
 import { EventFeed, type LoggedEvent } from "./event-feed.ts";
 import { EventStream, eventOf, type PendingEvent, type ServerEvent } from "./event-stream.ts";
@@ -94,9 +95,7 @@ export class EventStreams {
     if (this.isUnused) return;
     if (event.kind === "loss") return this.#receiveLoss(event);
     if (this.#view.states.has(event.topic)) return;
-    const feeds = this.#feedsOf(event.topic).filter(
-      ({ grant }) => event.role === "message" || grant.isTrusted,
-    );
+    const feeds = this.#feedsOf(event.topic).filter(({ grant }) => mayRead(grant, event));
     if (feeds.length === 0) return;
     const logged = this.#loggedMessage({ ...event, payload: new Uint8Array(event.payload) });
     let decoded: ReturnType<PendingEvent> | undefined;

@@ -71,7 +71,7 @@ test.for([
   const downloaded = async () => {
     let text = "";
     const request = { format: "csv", topic: Count.name };
-    await backend.download(request, new AbortController().signal, async (file) => {
+    await backend.download(request, "full", new AbortController().signal, async (file) => {
       text = await readFile(file.path, "utf8");
     });
     return text
@@ -217,7 +217,7 @@ test.for([
   const downloaded = async () => {
     let result;
     const request = { format: "csv", topic: Count.name };
-    await backend.download(request, new AbortController().signal, async (file) => {
+    await backend.download(request, "full", new AbortController().signal, async (file) => {
       result = [await readFile(file.path, "utf8"), file.notes];
     });
     return result;
@@ -249,9 +249,14 @@ test("the overview does not wait until the log is open, and a download does", as
   });
   let text = "";
   const request = { format: "csv", topic };
-  const downloaded = backend.download(request, new AbortController().signal, async (file) => {
-    text = await readFile(file.path, "utf8");
-  });
+  const downloaded = backend.download(
+    request,
+    "full",
+    new AbortController().signal,
+    async (file) => {
+      text = await readFile(file.path, "utf8");
+    },
+  );
   const call = (name: string, input = {}) => backend.call({ name, input }, "full");
   expect(await call("overview", { search: "", limit: 9, selected: [] })).toHaveProperty("output");
   expect(await call("status")).toMatchObject({ output: { loadedShare: 0 } });

@@ -1,6 +1,7 @@
 /** What all queries read: the history, the network if there is one, and the time. */
 import type { Network, NetworkType } from "plexo/network";
 import type { Catalog } from "../../catalog/catalog.ts";
+import { type Reader, trustedReader } from "../../catalog/rights.ts";
 import type { History } from "../history/index.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import { OfflineTypes } from "./offline-types.ts";
@@ -20,6 +21,7 @@ export class Context {
   readonly network: Network | undefined;
   /** Present if the console is a part of a server. */
   readonly catalog: Catalog | undefined;
+  readonly reader: Reader;
   readonly #startedMs = Date.now();
   readonly #ownId: string | undefined;
   readonly #clock: () => number;
@@ -36,7 +38,9 @@ export class Context {
     clock: () => number = Date.now,
     others: () => readonly History[] = () => [],
     catalog?: Catalog,
+    reader: Reader = trustedReader,
   ) {
+    this.reader = reader;
     this.catalog = catalog;
     this.#others = others;
     this.history = history;
@@ -77,7 +81,7 @@ export class Context {
 
   /** All types, unsorted. A type that was never sent goes when its last subscriber unsubscribes. */
   get types(): readonly KnownType[] {
-    const { types } = this.history;
+    const types = this.history.typesFor(this.reader);
     const found = new Map<string, KnownType>();
     for (const live of this.liveTypes) {
       found.set(live.topic, { topic: live.topic, past: types.get(live.topic), live });
@@ -90,7 +94,7 @@ export class Context {
     const [latest] = this.histories;
     const isPresent = this.network !== undefined || this.history === latest;
     for (const other of isPresent ? this.histories : []) {
-      for (const [topic, past] of other === this.history ? [] : other.types) {
+      for (const [topic, past] of other === this.history ? [] : other.typesFor(this.reader)) {
         const stays = this.network === undefined || past.wasSent;
         if (stays && !found.has(topic)) found.set(topic, { topic, past, live: undefined });
       }
@@ -109,7 +113,7 @@ export class Context {
 
   /** Returns the history of a type, with everything plotted that can be. */
   pastOf(topic: string): TypeHistory | undefined {
-    const past = this.history.types.get(topic);
+    const past = this.history.typesFor(this.reader).get(topic);
     past?.catchUp();
     return past;
   }

@@ -71,7 +71,9 @@ export function inheritedExpiryOf(
   const { timeMs, sequence } = snapshot;
   const before = context.histories
     .filter(({ firstMs = Infinity, endMs }) => firstMs < timeMs && endMs + seamMs >= timeMs)
-    .flatMap(({ types }) => types.get(topic)?.plots.tracks.get(origin.key) ?? [])
+    .flatMap(
+      (history) => history.typesFor(context.reader).get(topic)?.plots.tracks.get(origin.key) ?? [],
+    )
     .filter((each) => each.origin.sender.id === origin.sender.id)
     .filter((each) => each.origin.sender !== origin.sender && (each.snapshot?.timeMs ?? 0) < timeMs)
     .find(({ lastMs, lastSequence }) => lastMs > timeMs || lastSequence === sequence);
