@@ -224,6 +224,7 @@ export class WebSocketGanglion extends TransportGanglion {
     return {
       secret: this.#secret,
       epoch: this.#welcome?.epoch,
+      login: this.#welcome?.login,
       receivedCount: this.#link.session.receivedCount,
       subscribe: [...this.#subscriptions.keys()],
       serve: [...this.#served],

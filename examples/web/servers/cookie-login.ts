@@ -14,6 +14,8 @@ const password = process.env["BREWERY_PASSWORD"];
 if (!password) throw new Error("set the environment variable BREWERY_PASSWORD");
 
 interface Login {
+  readonly loginId: string;
+  /** Identifies the user, so that a page keeps its queue when that user logs in again. */
   readonly id: string;
   readonly name: string;
 }
@@ -32,23 +34,24 @@ function isValid(name: unknown, given: unknown): name is string {
   return name === "ann" && timingSafeEqual(digestOf(given), digestOf(password));
 }
 
-function logOut(id: string | undefined): void {
-  if (id === undefined || !logins.delete(id)) return;
+function logOut(loginId: string | undefined): void {
+  if (loginId === undefined || !logins.delete(loginId)) return;
   // `authorize` runs only when a client connects, so open connections must be ended here.
-  for (const client of pages.clients) if (client.user?.id === id) client.refuse("logged out");
+  for (const client of pages.clients)
+    if (client.user?.loginId === loginId) client.refuse("logged out");
 }
 
 const app = express();
 app.post("/login", express.json(), (request, response) => {
   const { name, password: given } = (request.body ?? {}) as Record<string, unknown>;
   if (!isValid(name, given)) return void response.sendStatus(401);
-  const id = randomUUID();
-  logins.set(id, { id, name });
-  setTimeout(logOut, loginMs, id).unref();
-  response.cookie("login", id, cookieOptions).sendStatus(204);
+  const loginId = randomUUID();
+  logins.set(loginId, { loginId, id: name, name });
+  setTimeout(logOut, loginMs, loginId).unref();
+  response.cookie("login", loginId, cookieOptions).sendStatus(204);
 });
 app.post("/logout", (request, response) => {
-  logOut(loginOf(request)?.id);
+  logOut(loginOf(request)?.loginId);
   response.clearCookie("login", cookieOptions).sendStatus(204);
 });
 const server = app.listen(Number(port), "127.0.0.1");

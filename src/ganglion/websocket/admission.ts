@@ -16,6 +16,7 @@ import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { PeerError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import { type ClientSession, closeSoon } from "./client-session.ts";
+import { loginFor, otherUserReason } from "./login.ts";
 import { Grant } from "./permissions.ts";
 import type { WebSocketServerOptions } from "./server-options.ts";
 
@@ -72,6 +73,11 @@ export class Admission<User> {
       const grant = await grantFor(this.#options, first, hello.token);
       if (!this.#pending.has(reject)) return;
       if (typeof grant === "string") return reject(closeCodes.refused, grant);
+      if (
+        hello.login !== undefined &&
+        hello.login !== loginFor(hello.secret, grant.user, hello.token)
+      )
+        return reject(closeCodes.refused, otherUserReason);
       session = this.#owner.sessionFor(hello, grant);
       if (session === undefined) return reject(closeCodes.busy, "too many clients (clientsMax)");
       finish();

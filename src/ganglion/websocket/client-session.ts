@@ -29,6 +29,7 @@ import { ClientCarrier } from "./client-carrier.ts";
 import { ClientIds } from "./client-ids.ts";
 import { ControlGuard } from "./control-guard.ts";
 import { SessionLink } from "./link.ts";
+import { loginFor } from "./login.ts";
 import type { Grant } from "./permissions.ts";
 import type { ServerSettings, WebSocketClient } from "./server-options.ts";
 
@@ -198,6 +199,7 @@ export class ClientSession<User> implements WebSocketClient<User> {
     }
     const welcome: Welcome = {
       epoch: this.epoch,
+      login: loginFor(hello.secret, grant.user, hello.token),
       receivedCount: link.session.receivedCount,
       server: this.#owner.serverName,
       client: this.name,

@@ -15,7 +15,10 @@ type Permitted<Type> = Type | { readonly type: Type; readonly keys: readonly str
  * only those keys, and only to clients of a `ClientServer`. Other servers refuse the type.
  */
 export interface Permissions<User = unknown> {
-  /** Who the client is, for `userOf`. A session resumes only while this stays deeply equal. */
+  /**
+   * Who the client is, for `userOf`. A client that reconnects as another user is refused. An object
+   * is identified by its `sub` or `id`, or else by all its members but `role` and `roles`.
+   */
   readonly user?: User | undefined;
   /**
    * The name that others see as its `senderName`. Default: the name of the client's plexus, marked

@@ -31,6 +31,8 @@ export interface Hello extends ClientNotice {
   readonly token?: string | undefined;
   /** From the last `Welcome`; absent at first. */
   readonly epoch?: string | undefined;
+  /** From the last `Welcome`. The server refuses the client if its user has changed. */
+  readonly login?: string | undefined;
   /** Always true, and not read; see docs/protocols/websocket.md. */
   readonly isExtended?: boolean;
   readonly readsSchemas?: boolean;
@@ -52,6 +54,8 @@ export interface ServerNotice {
 export interface Welcome extends ServerNotice {
   /** Identifies the session. It equals that of the hello if the session was resumed. */
   readonly epoch: string;
+  /** A hash of the secret and the user, if the client has one. */
+  readonly login?: string | undefined;
   readonly receivedCount: number;
   /** The names of both ends in control messages. */
   readonly server: string;
@@ -87,6 +91,7 @@ export const helloShape: Shape<Omit<Hello, keyof ClientNotice>> = {
   secret: "text",
   token: "text?",
   epoch: "text?",
+  login: "text?",
   isExtended: "flag?",
   readsSchemas: "flag?",
   receivedCount: "count",
@@ -102,6 +107,7 @@ export const serverNoticeShape: Shape<ServerNotice> = {
 
 export const welcomeShape: Shape<Omit<Welcome, keyof ServerNotice>> = {
   epoch: "text",
+  login: "text?",
   receivedCount: "count",
   server: "text",
   client: "text",

@@ -128,15 +128,15 @@ test("a client that leaves while authorize runs gets no session", async () => {
   await until(() => expect(server.ganglion.clients).toHaveLength(1));
 });
 
-test("a refused client stays out, and another user does not get its queue", async () => {
-  let user = "ann";
-  const server = await serve({ authorize: () => ({ user, receive: [Note] }) });
+test("a refused client stays out, and a guest's queue does not pass to a user", async () => {
+  const login: { user?: string } = {};
+  const server = await serve({ authorize: () => ({ ...login, receive: [Note] }) });
   const page = await visit(server);
   const notes = await collect(page, Note);
   page.cut();
   await until(() => expect(server.ganglion.clients).toEqual([]));
-  await server.plexus.transmit(Note, "for ann");
-  user = "bob";
+  await server.plexus.transmit(Note, "for the guest");
+  login.user = "bob";
   page.restore();
   await until(() => expect(server.ganglion.clients[0]?.user).toBe("bob"));
   await server.plexus.transmit(Note, "for bob");

@@ -35,8 +35,10 @@ test("one client cannot use up the sessions of a responder", async () => {
   expect((await raw.closed).reason).toContain("more than 256 request sessions");
 });
 
-test("a request stays that of its user when the page logs in as another", async () => {
-  const server = await serve({ authorize: (_, user) => ({ user, send: [Double, Note] }) });
+test("a request stays that of its user when a guest logs in", async () => {
+  const server = await serve({
+    authorize: (_, user) => ({ user: user || undefined, send: [Double, Note] }),
+  });
   const [started, switched] = [makeLatch(), makeLatch()];
   const users: unknown[] = [];
   server.plexus.react(Note, (_, impulse) => {
@@ -48,14 +50,14 @@ test("a request stays that of its user when the page logs in as another", async 
     await switched.opened;
     return users.push(server.ganglion.userOf(call));
   });
-  let user = "ann";
+  let user = "";
   const page = await visit(server, { token: () => user });
   page.plexus.ask(Double, 1).catch(() => {});
   await started.opened;
   user = "bob";
   page.ganglion.reconnect();
   await page.plexus.transmit(Note, "hello");
-  await until(() => expect(users).toEqual(["bob", "ann"]));
+  await until(() => expect(users).toEqual(["bob", undefined]));
 });
 
 test("a small message does not keep its whole frame in memory", async () => {
