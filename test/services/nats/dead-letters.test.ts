@@ -56,7 +56,10 @@ test.each(["limits", "interest"] as const)(
       if (id === 1) decline();
     }).ready;
     await (await join(undefined, false)).plexus.react(Order, (id) => void seen.core.push(id)).ready;
-    await order(1, 2);
+    // A letter is stored while the next job runs, so it could be overtaken by the next letter.
+    await order(1);
+    await expect.poll(letterCount).toBe(2);
+    await order(2);
     await expect.poll(letterCount).toBe(3);
 
     declined = [2];

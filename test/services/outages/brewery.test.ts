@@ -2,7 +2,9 @@
  * A Python sensor in the cellar and a TypeScript sensor in the shed have a bad link to the server. A
  * Python service answers a page, and a sensor in the attic sends °F.
  */
-import { resolve } from "node:path";
+import { randomBytes } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
 import process from "node:process";
 import { expect, test } from "vitest";
 import { pythonClientEnv, setUpPythonClient } from "../../support/set-up/python-client.ts";
@@ -25,7 +27,8 @@ test("a brewery in two languages survives restarts, a bad link, a wrong unit and
   const startPython = (host: string, file: string, ...args: string[]) =>
     brewery.start(host, [python, "-Bu", pathOf(file), url, ...args], pythonClientEnv);
 
-  // The Python sensor queues its readings until the server has started.
+  // The Python sensor starts before the server could create the token, and queues its readings.
+  writeFileSync(join(brewery.folder, "token"), randomBytes(16).toString("hex"), { mode: 0o600 });
   const cellar = startPython("cellar", "sensor.py", "cellar", "11.5", "°C");
   let serve = await brewery.startServe();
   const shed = brewery.startSensor("shed");
