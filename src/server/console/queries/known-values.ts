@@ -30,15 +30,17 @@ export class KnownValues {
 
   #lastValuesOf(key: string | undefined): Map<string, number> {
     const values = new Map<string, number>();
-    const previous = this.#earlier.find((type) => sourcesOf(type, key).length > 0);
-    for (const type of previous === undefined ? [this.#own] : [this.#own, previous]) {
-      for (const source of sourcesOf(type, key)) {
-        const last = source.messageAt(Infinity);
-        if (last === undefined) continue;
-        const [text, sinceMs] = [textOf(last), type === previous ? -Infinity : source.firstMs];
-        values.set(text, Math.min(values.get(text) ?? Infinity, sinceMs));
-      }
-    }
+    const note = (source: Source, sinceMs: number): void => {
+      const last = source.messageAt(Infinity);
+      if (last === undefined) return;
+      const text = textOf(last);
+      values.set(text, Math.min(values.get(text) ?? Infinity, sinceMs));
+    };
+    for (const source of sourcesOf(this.#own, key)) note(source, source.firstMs);
+    // A history can lack a sender, as the one between a log and the network does.
+    const earlier = this.#earlier.toReversed().flatMap((type) => sourcesOf(type, key));
+    const latestBySender = new Map(earlier.map((source) => [source.sender.id, source]));
+    for (const source of latestBySender.values()) note(source, -Infinity);
     return values;
   }
 }
