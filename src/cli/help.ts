@@ -168,6 +168,7 @@ Examples:
 
 export const keygenHelp: string = `
 With --shared, copy the file to each machine, and set PLEXO_KEY to its path.
+mesh:// and multicast:// then reach the other machines that have this key.
 
 Otherwise each program has its own key file. Add one line for each peer, with
 the public key that keygen printed for that peer:
@@ -315,7 +316,7 @@ Ctrl-C or SIGTERM, the bridge sends what is queued for up to two seconds, prints
 its totals, and exits with 0.
 
 Examples:
-  npx plexo bridge multicast:// nats://127.0.0.1 --topic "dev.brewery.>"
-  npx plexo bridge "http://127.0.0.1:8080?bind" multicast://
+  npx plexo bridge mesh:// nats://127.0.0.1 --topic "dev.brewery.>"
+  npx plexo bridge "http://127.0.0.1:8080?bind" mesh://
   npx plexo bridge "mqtt://127.0.0.1?devices" --topic "plexo.devices.>"
   npx plexo bridge mqtt://broker --routes routes.mjs --topic "plexo.devices.>"`;

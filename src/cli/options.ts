@@ -6,7 +6,7 @@ import { PrefixedOption } from "./commands/completion/command-words.ts";
 export function viaOption(): Option {
   return new PrefixedOption(
     "--via <url>",
-    "URL of a transport; repeatable (env: PLEXO_VIA; default: multicast://)",
+    "URL of a transport; repeatable (env: PLEXO_VIA; default: mesh://)",
   )
     .withPrefixes(openable.flatMap(({ schemes }) => schemes.map((scheme) => `${scheme}://`)))
     .argParser((url: string, before: readonly string[] | undefined) => [...(before ?? []), url]);

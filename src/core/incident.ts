@@ -160,7 +160,6 @@ export interface OtherIncident extends IncidentBase {
     | "readings-doubled"
     | "readings-withheld"
     | "never-expires"
-    | "unprotected"
     | "unreplicated"
     | "option-ignored"
     | "slow-subscriber"
@@ -239,17 +238,20 @@ export function lookAlikeOf(topic: string, wanted: Iterable<TopicPattern>): stri
  * An incident about a topic that is being sent, or is about to be, but has no subscriber.
  * @param wanted The topics and patterns that peers subscribe to.
  * @param watcherCount The number of passive subscribers of the topic.
+ * @param confinement Why a transport stays on this machine.
  */
 export function nobodyListensIncident(
   topic: string,
   wanted: Iterable<TopicPattern>,
   watcherCount: number,
+  confinement?: string,
 ): OtherIncident {
   const other = lookAlikeOf(topic, wanted);
   const but = other === undefined ? "" : `, but a subscriber reacts to ${other}`;
   const others =
     watcherCount === 0 ? "" : "; programs that only watch, such as plexo echo, do not count";
-  const message = `nobody reacts to ${topic} so far${but}${others}; npx plexo why looks for the reason`;
+  const reach = confinement === undefined || other !== undefined ? "" : `; ${confinement}`;
+  const message = `nobody reacts to ${topic} so far${but}${others}${reach}; npx plexo why looks for the reason`;
   return { kind: "nobody-listens", message };
 }
 

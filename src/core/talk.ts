@@ -32,7 +32,7 @@ export interface Talk {
    * Separates programs that use the same address: only programs in the same realm can communicate.
    * Contains no secret.
    */
-  readonly realm?: string;
+  readonly realm?: string | undefined;
   /** Human-readable descriptions of the peers that do not support control messages. */
   readonly strangers?: Iterable<string>;
   /**

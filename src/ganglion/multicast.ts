@@ -1,6 +1,6 @@
 /**
  * "plexo/multicast": MulticastGanglion, which connects any number of processes on one network. The
- * processes need not know each other's addresses.
+ * processes need not know each other's addresses. Without a key or `open`, it stays on this machine.
  *
  * Each type has its own multicast group. The nodes agree on its address with a variant of Paxos.
  * Messages travel by EPGM, libzmq's reliable multicast, in a format that all visible nodes can
@@ -17,8 +17,9 @@ import type { Counts, Stats } from "../core/stats.ts";
 import type { Talk } from "../core/talk.ts";
 import { isPattern, type TopicPattern } from "../core/topic.ts";
 import { systemClock, timerMsMax } from "../io/clock.ts";
-import { environmentKeyPath } from "../io/key-file.ts";
+import { environmentKeyPath, readEnvironmentKey } from "../io/key-file.ts";
 import type { MulticastInterface } from "../io/multicast-interface.ts";
+import { decideReach, type Reach } from "../io/reach.ts";
 import { AddressSpace } from "../protocol/consensus/address-space.ts";
 import type { RouteOutput } from "../protocol/consensus/output.ts";
 import { checkOptions } from "../util/checks/options.ts";
@@ -51,6 +52,7 @@ const portDefault = 5560;
  * when the node has joined the control groups, and rejects if the operating system refuses.
  */
 export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
+  readonly #reach: Reach;
   readonly #controlPlane: ControlPlane;
   readonly #reporter = new IncidentReporter(this, this.otherCounters, this.incidents.rateLimiter);
   readonly #sockets: NodeSockets;
@@ -68,12 +70,15 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   /** True once shutdown has reached the point where no further type may be used. */
   #isShuttingDown = false;
 
-  /** @throws {UsageError} if an option is invalid. */
+  /** @throws {UsageError} if an option is invalid, or leads to other machines without a key or `open`. */
   constructor(options: MulticastOptions = {}) {
     checkOptions("MulticastGanglion", options, multicastOptionTable);
     const { network = networkDefault, port = portDefault } = options;
     super(options, `multicast://${network}:${port}`);
     const space = new AddressSpace(network);
+    const epgm = epgmOptionsOf(options, network, port);
+    const hasKey = options.groupKey !== undefined || environmentKeyPath() !== undefined;
+    this.#reach = decideReach("multicast://", { ...epgm, open: options.open, hasKey });
     this.#controlPlane = new ControlPlane(space, options.heartbeatIntervalMs, {
       route: (route) => this.#route(route),
       recorded: ({ typeName }) => this.#recorded(typeName),
@@ -87,15 +92,18 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       watches: () => this.junction?.watches !== undefined,
       declines: () => this.junction !== undefined && this.#controlCarrier.declines,
     });
-    this.#sockets = new NodeSockets(epgmOptionsOf(options, network, port), {
-      rejoin: () => this.#rejoin(),
-      interfaceChanged: (cause) => this.#reporter.interfaceChanged(cause),
-      peerHosts: () => this.#controlPlane.peerHosts.take(),
-      awaitsInterface: (name, family) => this.#reporter.awaitsInterface(name, family),
-      loopbackOnly: (others) => this.#reporter.loopbackOnly(others),
-      virtualOnly: (via, lan) => this.#reporter.virtualOnly(via, lan),
-      failed: (cause) => this.#reporter.failed(cause),
-    });
+    this.#sockets = new NodeSockets(
+      { ...epgm, interface: this.#reach.interface },
+      {
+        rejoin: () => this.#rejoin(),
+        interfaceChanged: (cause) => this.#reporter.interfaceChanged(cause),
+        peerHosts: () => this.#controlPlane.peerHosts.take(),
+        awaitsInterface: (name, family) => this.#reporter.awaitsInterface(name, family),
+        loopbackOnly: (others) => this.#reporter.loopbackOnly(others),
+        virtualOnly: (via, lan) => this.#reporter.virtualOnly(via, lan),
+        failed: (cause) => this.#reporter.failed(cause),
+      },
+    );
     this.#dataPlane = new MulticastDataPlane(options, {
       space,
       control: this.#controlPlane,
@@ -109,7 +117,6 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       sockets: this.#sockets,
       reporter: this.#reporter,
       messageBytesMax: this.#dataPlane.messageBytesMax,
-      groupKey: options.groupKey,
       host: this.carrierHost,
       willSend: (synapse) => this.#willSend(synapse),
       received: ({ message, from }) => this.junction?.heard?.(message, this, from),
@@ -129,7 +136,12 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       },
       stoppedReceiving: () => this.#sockets.stoppedReceiving(),
     });
-    this.opening.begin(this.#open(options.groupKey !== undefined));
+    this.opening.begin(this.#open(options.groupKey));
+  }
+
+  /** @internal */
+  override get confinement(): string | undefined {
+    return this.#reach.confinement;
   }
 
   /** @internal The sockets, for tests; undefined until the ganglion has opened. */
@@ -183,15 +195,16 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     return () => this.#peerListeners.delete(listener);
   }
 
-  async #open(hasKey: boolean): Promise<void> {
-    const node = await this.#sockets.open();
+  async #open(givenKey: Uint8Array | undefined): Promise<void> {
+    const groupKey = givenKey ?? (await readEnvironmentKey());
+    const node = await this.#sockets.open(groupKey);
     try {
       // Messages transmitted before `close` are still sent.
       if (this.isClosing && this.isDrained) return;
       void this.#controlCarrier.join();
       await this.#controlPlane.open(node);
       // pyplexo cannot read an encrypted network.
-      if (!hasKey) this.#dataPlane.forms.expectPyplexoNodes();
+      if (groupKey === undefined) this.#dataPlane.forms.expectPyplexoNodes();
     } catch (cause) {
       await this.#controlCarrier.close(0);
       await this.#sockets.close();
@@ -200,7 +213,6 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     this.#isOpen = true;
     this.#nameInterface(node);
     this.#sockets.checkReach();
-    if (!hasKey && environmentKeyPath() !== undefined) this.#reporter.keyIgnored();
     this.#loopbackCheck.begin();
     for (const pattern of this.#patterns) this.#controlPlane.subscribeToPattern(pattern, true);
     for (const synapse of this.synapses.values()) this.#update(synapse);

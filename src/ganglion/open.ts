@@ -41,14 +41,15 @@ type OpenableOf<Url extends string> = Url extends `${infer Scheme extends keyof 
  *   subscribes, and sends nothing.
  * - `pubsub+ipc:///PATH?peers=/PATH,/PATH`: the same over Unix-domain sockets. A comma separates peers,
  *   so the path of a peer cannot contain one.
- * - `multicast://`: reaches all programs on the network that open the same URL; see
+ * - `multicast://`: reaches all programs that open the same URL; see
  *   `MulticastGanglion`. Optional parts:
  *   `multicast://239.255.0.0/16:PORT?interface=ADDRESS&key=FILE`. The default port is 5560. The
  *   interface is a name or an address. The file contains the group key in hexadecimal, and must be
  *   readable only by its owner. `bitsPerSecond=NUMBER` limits the rate, and `hops=NUMBER` is the TTL.
  * - `mesh://NAME`: finds the programs that open the same URL, and connects to each over TCP; see
  *   `MeshGanglion`. The name may be empty. Parameters: `peers=HOST,HOST:PORT` for other subnets,
- *   `interface=NAME`, `port=NUMBER`, `key=FILE` and `discovery=off`.
+ *   `interface=NAME`, `port=NUMBER`, `key=FILE` and `discovery=off`. A mesh and multicast stay on this
+ *   machine unless they have a key, or the parameter `open`, which admits every host on the network.
  * - `mqtt://HOST:PORT`, `mqtts://HOST:PORT`: connects to an MQTT broker; see `MqttGanglion`. The default
  *   ports are 1883 and 8883. Parameters: `prefix=TOPIC`, `group=NAME` (a shared subscription), `qos=1`,
  *   `user=NAME&passwordFile=FILE`, `ca=FILE`, `cert=FILE&key=FILE`, `waitForServer`, `discover`,

@@ -21,14 +21,14 @@ export type { OpenWebSocketOptions } from "./websocket/url.ts";
 
 /** The URL support of each transport. */
 export const openable: readonly [
-  typeof multicastUrls,
   typeof meshUrls,
+  typeof multicastUrls,
   typeof mqttUrls,
   typeof natsUrls,
   typeof pairUrls,
   typeof pubSubUrls,
   typeof webSocketUrls,
-] = [multicastUrls, meshUrls, mqttUrls, natsUrls, pairUrls, pubSubUrls, webSocketUrls];
+] = [meshUrls, multicastUrls, mqttUrls, natsUrls, pairUrls, pubSubUrls, webSocketUrls];
 
 /** The traits of the transport that has the scheme of `url`; none for an unknown scheme. */
 export function traitsOf(url: string): UrlTraits {

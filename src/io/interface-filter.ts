@@ -57,7 +57,7 @@ export class InterfaceFilter {
 
   /**
    * Whether a sender's address belongs to the network of another interface. An address behind a router
-   * belongs to none.
+   * belongs to none, but it cannot have reached the loopback interface.
    */
   isElsewhere(from: string): boolean {
     this.#refresh(this.#ownSenders.has(from) ? ownCacheMs : cacheMs);
@@ -71,6 +71,7 @@ export class InterfaceFilter {
   }
 
   #find(from: string): boolean {
+    if (this.#via.internal) return !this.#isOwn(from);
     const [address = "", scope] = from.split("%");
     if (scope !== undefined) return this.#otherScopes.has(scope);
     return this.#others.check(address, typeOf(this.#via.family)) && !this.#isOwn(address);

@@ -1,27 +1,21 @@
 /** Writes the command lines that hints suggest. */
 import process from "node:process";
 
-export interface Invocation {
-  /** The arguments of `plexo`, beginning with the command's name. */
-  readonly args?: readonly string[] | undefined;
-  /** True if the command takes its URLs as arguments, and has no `--via`. */
-  readonly hasUrlArguments?: boolean | undefined;
-}
-
 /** A longer command, such as one with a large message, would bury its hint. */
 const commandLengthMax = 300;
 /** Printed text may end up in a log. */
 const credentials = /:\/\/.*@|(?:token|password|secret)(?:=|$)/i;
-const defaultUrl = /^(--via=)?multicast:\/\/(?:239\.255\.0\.0\/16)?(?::5560)?(?:\?.*)?$/i;
+const discoveringUrl = /^(--via=)?(?:mesh|multicast):\/\//i;
 
 /**
- * The same command with `url` in place of the default transport. If the command cannot be printed,
+ * The same command with `url` in place of its mesh or multicast URL. If the command cannot be printed,
  * returns only the arguments that change.
+ * @param args The arguments of `plexo`, beginning with the command's name.
  */
-export function commandVia(url: string, { args = [], hasUrlArguments }: Invocation): string {
-  const change = hasUrlArguments ? [url] : ["--via", url];
+export function commandVia(url: string, args: readonly string[] = []): string {
+  const change = ["--via", url];
   const optionsEnd = args.includes("--") ? args.indexOf("--") : args.length;
-  const index = args.slice(0, optionsEnd).findIndex((arg) => defaultUrl.test(arg));
+  const index = args.slice(0, optionsEnd).findIndex((arg) => discoveringUrl.test(arg));
   const changed = [...args];
   if (index === -1) changed.splice(optionsEnd, 0, ...change);
   else changed.splice(index, 1, ...(args[index]?.startsWith("--via=") ? change : [url]));

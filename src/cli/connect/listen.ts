@@ -40,13 +40,18 @@ export async function joinAsListener(
   return ganglia;
 }
 
-/** The names of the transports that were opened for the URLs in `via`, for display. */
+/** The transports that were opened for the URLs in `via`, for display. */
 export function describeTransports(ganglia: readonly Ganglion[], via: readonly string[]): string {
-  // A transport that only subscribes has no address in its name, so show its URL.
-  const places = ganglia.map(({ name }, index) =>
-    name.includes("://") ? name : withLoginHidden(via[index] ?? name),
-  );
+  const places = ganglia.map((ganglion, index) => {
+    const name = transportNameOf(ganglion, via[index] ?? ganglion.name);
+    return ganglion.confinement === undefined ? name : `${name} (this machine only)`;
+  });
   return places.join(", ");
+}
+
+/** A transport that only subscribes has no address in its own name, so it goes by its URL. */
+export function transportNameOf({ name }: Ganglion, url: string): string {
+  return name.includes("://") ? name : withLoginHidden(url);
 }
 
 /**

@@ -44,7 +44,8 @@ export async function withNetworkView<T>(
       );
     }
     if (network.nodes.length === 0 && !quiet) {
-      for (const hint of await hintsWhenAlone(ganglia, urls, shell)) report(shell, hint);
+      for (const hint of await hintsWhenAlone({ ganglia, urls, args: shell.args }))
+        report(shell, hint);
     }
     return await action(network, places);
   } finally {

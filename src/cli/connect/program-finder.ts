@@ -1,49 +1,38 @@
-/** Points to programs on loopback or in a mesh while a command has had no peer on the default transport. */
+/** Points to programs on other transports, if a command has no peer on the default one. */
 import type { Ganglion } from "plexo";
+import type { MeshGanglion } from "plexo/mesh";
 import { report, type Shell } from "../shell.ts";
-import type { Invocation } from "./command-line.ts";
-import { defaultTransportOf, hintsBeside, meshHints } from "./program-search.ts";
+import { programsElsewhere, type Searcher, usesDefaultTransport } from "./program-search.ts";
 
-const firstProbeMs = 1_000;
-/** The mesh may start after the command. */
-const laterProbeMs = 5_000;
+const searchAfterMs = 1_000;
 
 export class ProgramFinder {
   readonly #shell: Shell;
-  readonly #invocation: Invocation;
-  #ganglia: readonly Ganglion[] = [];
   #isDone: boolean;
+  #searcher: Searcher | undefined;
   #timer: NodeJS.Timeout | undefined;
-  #firstProbe: Promise<void> | undefined;
+  #search: Promise<void> | undefined;
 
-  /** With `hasUrlArguments`, the hint omits `--via`. */
-  constructor(
-    shell: Shell,
-    options: { readonly quiet?: boolean | undefined; readonly hasUrlArguments?: boolean },
-  ) {
+  constructor(shell: Shell, options: { readonly quiet?: boolean | undefined }) {
     this.#shell = shell;
     this.#isDone = options.quiet === true;
-    this.#invocation = { args: shell.args, hasUrlArguments: options.hasUrlArguments };
   }
 
-  /** @param ganglia All transports of the command. */
-  watch(ganglia: readonly Ganglion[]): void {
-    const multicast = defaultTransportOf(ganglia);
-    if (multicast === undefined || multicast.peers.length > 0) return;
-    this.#ganglia = ganglia;
-    const unwatch = multicast.watch(() => {
-      if (multicast.peers.length === 0) return;
-      unwatch();
-      this.stop();
-    });
-    this.#probeAfter(firstProbeMs);
+  /** @param ganglia The transports that the command has opened for `urls`. */
+  watch(ganglia: readonly Ganglion[], urls: readonly string[]): void {
+    if (this.#isDone || !usesDefaultTransport(urls)) return;
+    const searcher = { ganglia, urls, args: this.#shell.args };
+    this.#searcher = searcher;
+    this.#timer = setTimeout(() => {
+      this.#search = this.#report(searcher);
+    }, searchAfterMs);
   }
 
   /** Like `stop`, but a command that ends alone still gets its hint. Call it before the transports close. */
   async finish(): Promise<void> {
     clearTimeout(this.#timer);
-    const isAlone = !this.#isDone && this.#ganglia.length === 1;
-    if (isAlone && !this.#shell.interruption.aborted) await (this.#firstProbe ?? this.#probe());
+    if (this.#searcher !== undefined && !this.#shell.interruption.aborted)
+      await (this.#search ?? this.#report(this.#searcher));
     this.stop();
   }
 
@@ -52,23 +41,11 @@ export class ProgramFinder {
     clearTimeout(this.#timer);
   }
 
-  #probeAfter(delayMs: number): void {
-    if (this.#isDone) return;
-    this.#timer = setTimeout(() => {
-      const probe = this.#probe().then(() => this.#probeAfter(laterProbeMs));
-      this.#firstProbe ??= probe;
-    }, delayMs);
-  }
-
-  async #probe(): Promise<void> {
-    const multicast = defaultTransportOf(this.#ganglia);
-    if (multicast === undefined) return;
-    // The search on loopback opens a whole transport, which is too costly to repeat.
-    const hints = await (this.#firstProbe === undefined
-      ? hintsBeside(multicast, this.#invocation)
-      : meshHints(this.#invocation, multicast.interface?.address));
-    if (hints.length === 0 || this.#isDone) return;
-    for (const hint of hints) report(this.#shell, hint);
-    this.stop();
+  async #report(searcher: Searcher): Promise<void> {
+    // "as": the default transport is a mesh.
+    const mesh = searcher.ganglia[0] as MeshGanglion;
+    if (mesh.hasHadPeer) return;
+    const hints = await programsElsewhere(searcher);
+    if (!this.#isDone && !mesh.hasHadPeer) for (const hint of hints) report(this.#shell, hint);
   }
 }

@@ -1,55 +1,82 @@
-/** Looks on loopback and in meshes for the programs that a command does not find. */
-import process from "node:process";
+/** Looks in other meshes, and on multicast, for the programs that a command does not find. */
 import { type Ganglion, PlexoError, Plexus } from "plexo";
-import type { MulticastGanglion } from "plexo/multicast";
-import { type ProbedMesh, probeMeshes, usedInterfaces } from "../../ganglion/mesh/inspect.ts";
+import { meshPlaceOf, probeMeshes } from "../../ganglion/mesh/inspect.ts";
+import { traitsOf } from "../../ganglion/openable.ts";
 import { unlessAborted } from "../../util/waiting/abort.ts";
-import { commandVia, type Invocation } from "./command-line.ts";
+import { commandVia } from "./command-line.ts";
 import { closeListener } from "./listen.ts";
 import { openConnected, viaDefault } from "./via.ts";
 
-const loopback = "127.0.0.1";
-const loopbackUrl = `multicast://?interface=${loopback}`;
+const multicastUrl = "multicast://";
 /** Every program replies within this time, unless it is paused. */
 const searchMsMax = 1_500;
 
-/** The default transport, unless the command also uses a mesh. */
-export function defaultTransportOf(ganglia: readonly Ganglion[]): MulticastGanglion | undefined {
-  if (ganglia.some(({ name }) => name.startsWith("mesh:"))) return undefined;
-  // "as": only a multicast transport has such a name.
-  return ganglia.find(({ name }) => name.split("?")[0] === viaDefault) as
-    | MulticastGanglion
-    | undefined;
+/** A command, and the transports that it has opened. */
+export interface Searcher {
+  readonly ganglia: readonly Ganglion[];
+  readonly urls: readonly string[];
+  /** The arguments of `plexo`, beginning with the command's name. */
+  readonly args: readonly string[] | undefined;
 }
 
-/** Gives a command for each mesh that replies on loopback, or on the interface with this address. */
-export async function meshHints(
-  invocation: Invocation,
-  address: string = loopback,
-): Promise<string[]> {
-  return Array.from(await probeMeshes(address), ([name, { hasKey, isLocal }]) => {
-    const url = `mesh://${name}${isLocal ? `?interface=${loopback}` : ""}`;
+export function usesDefaultTransport(urls: readonly string[]): boolean {
+  return urls.length === 1 && urls[0] === viaDefault;
+}
+
+/** For a command that has found no program at all: where programs are, or else what it cannot reach. */
+export async function hintsWhenAlone(searcher: Searcher): Promise<readonly string[]> {
+  const found = await programsElsewhere(searcher);
+  return found.length > 0 ? found : boundaryHints(searcher);
+}
+
+/** Gives a command for each place with programs. Sends only where the command's own transports may. */
+export async function programsElsewhere(searcher: Searcher): Promise<readonly string[]> {
+  const { urls, args } = searcher;
+  const hints = await Promise.all([
+    otherMeshHints(searcher),
+    usesDefaultTransport(urls) ? multicastHints(multicastUrl, args) : [],
+  ]);
+  return hints.flat();
+}
+
+/** Gives a command for each mesh that replies on the searcher's interfaces, and that it has not joined. */
+export async function otherMeshHints({ ganglia, urls, args }: Searcher): Promise<string[]> {
+  const joined = urls.flatMap((url) => meshPlaceOf(url) ?? []);
+  const interfaces = new Set([
+    ...joined.flatMap(({ used, hasBeacons }) => (hasBeacons ? used : []).map((via) => via.address)),
+    ...ganglia.flatMap(({ name }) => traitsOf(name).multicastOf?.(name)?.interface ?? []),
+  ]);
+  const replies = await Promise.all([...interfaces].map(probeMeshes));
+  // A reply from another machine counts more than one from this machine, so it comes last.
+  const meshes = new Map(
+    replies
+      .flatMap((each) => [...each])
+      .sort(([, one], [, other]) => Number(other.isLocal) - Number(one.isLocal)),
+  );
+  for (const { name } of joined) meshes.delete(name);
+  return Array.from(meshes, ([name, { hasKey, isLocal }]) => {
+    const url = `mesh://${name}${hasKey || isLocal ? "" : "?open"}`;
     const place = isLocal ? "this machine" : "the network";
     const key = hasKey ? "with its key in PLEXO_KEY, " : "";
-    return `a mesh runs on ${place}; ${key}use: ${commandVia(url, invocation)}`;
+    return `a mesh runs on ${place}; ${key}use: ${commandVia(url, args)}`;
   });
 }
 
-/** Gives a command if programs use multicast on loopback. */
-export async function loopbackHints(invocation: Invocation): Promise<string[]> {
+/** Gives a command if programs use the multicast network `url`. */
+export async function multicastHints(url: string, args: Searcher["args"]): Promise<string[]> {
   // Loaded lazily, so that commands that find their peers start faster.
   const { Network } = await import("plexo/network");
   const plexus = new Plexus({ watches: "network", visibility: "hidden" });
   // The user has not asked for this transport, so its problems are not reported.
   plexus.on("incident", () => {});
   try {
-    plexus.infuse(await openConnected(loopbackUrl, {}));
+    plexus.infuse(await openConnected(url, {}));
     const network = new Network(plexus, { skipsCounters: true });
     await Promise.allSettled([
       unlessAborted(network.discovered(), AbortSignal.timeout(searchMsMax)),
     ]);
     if (network.nodes.length === 0) return [];
-    return [`programs run on loopback; use: ${commandVia(loopbackUrl, invocation)}`];
+    return [`programs use multicast; use: ${commandVia(url, args)}`];
   } catch (error) {
     if (error instanceof PlexoError) return [];
     throw error;
@@ -58,78 +85,13 @@ export async function loopbackHints(invocation: Invocation): Promise<string[]> {
   }
 }
 
-/** Gives the commands that reach the programs which the default transport misses. */
-export async function hintsBeside(
-  { interface: used }: MulticastGanglion,
-  invocation: Invocation,
-): Promise<readonly string[]> {
-  const hints = await Promise.all([
-    meshHints(invocation, used?.address),
-    used?.internal === false ? loopbackHints(invocation) : [],
-  ]);
-  return hints.flat();
-}
-
-/** For a command that has found no program at all. */
-export async function hintsWhenAlone(
-  ganglia: readonly Ganglion[],
-  urls: readonly string[],
-  invocation: Invocation,
-): Promise<readonly string[]> {
-  const multicast = defaultTransportOf(ganglia);
-  return await (multicast === undefined
-    ? meshBoundaryHints(urls)
-    : hintsBeside(multicast, invocation));
-}
-
-/** What the meshes among `urls` do not reach: subnets with public addresses, and meshes with other names. */
-export async function meshBoundaryHints(urls: readonly string[]): Promise<readonly string[]> {
-  const joined = urls.flatMap(meshOf);
-  const hints = joined
-    .flatMap(({ unused }) => unused)
-    .map(
-      (address) =>
-        `a mesh without a key does not use the public address ${address}: to reach programs on ` +
-        "its network, run npx plexo keygen --shared FILE, and set PLEXO_KEY=FILE for all programs",
-    );
-  const addresses = new Set(joined.flatMap(({ probed }) => probed));
-  const replies = await Promise.all([...addresses].map((address) => probeMeshes(address)));
-  const others = new Map(replies.flatMap((meshes) => [...meshes]));
-  for (const { name } of joined) others.delete(name);
-  if (others.size > 0) {
-    hints.push(
-      `a mesh with another name replies: to see its programs, use ${choicesOf([...others])}`,
-    );
-  }
-  return [...new Set(hints)];
-}
-
-interface JoinedMesh {
-  readonly name: string;
-  /** The local addresses from which it sends beacons. */
-  readonly probed: readonly string[];
-  /** The local addresses that it would use if it had a key. */
-  readonly unused: readonly string[];
-}
-
-function meshOf(url: string): JoinedMesh | [] {
-  const [, name, search] = /^mesh:(?:\/\/)?([^/?]*)\/?(\?.*)?$/i.exec(url.trim()) ?? [];
-  if (name === undefined) return [];
-  const query = new URLSearchParams(search);
-  const addressesOf = (hasKey: boolean): string[] =>
-    usedInterfaces(query.get("interface") ?? undefined, hasKey).map(({ address }) => address);
-  const used = addressesOf(query.has("key") || Boolean(process.env["PLEXO_KEY"]));
-  return {
-    name,
-    probed: /^(?:off|false)$/.test(query.get("discovery") ?? "") ? [] : used,
-    unused: addressesOf(true).filter((address) => !used.includes(address)),
-  };
-}
-
-function choicesOf(meshes: readonly [name: string, mesh: ProbedMesh][]): string {
-  return meshes
-    .map(
-      ([name, { hasKey }]) => `--via mesh://${name}${hasKey ? " with its key in PLEXO_KEY" : ""}`,
-    )
-    .join(" or ");
+/** What the transports do not reach for lack of a key: other machines, or subnets with public addresses. */
+export function boundaryHints({ ganglia, urls }: Searcher): readonly string[] {
+  const unused = Array.from(
+    new Set(urls.flatMap((url) => meshPlaceOf(url)?.publicAddresses ?? [])),
+    (address) =>
+      `a mesh without a key does not use the public address ${address}: to reach programs on ` +
+      "its network, run npx plexo keygen --shared FILE, and set PLEXO_KEY=FILE for all programs",
+  );
+  return [...ganglia.flatMap(({ confinement }) => confinement ?? []), ...unused];
 }

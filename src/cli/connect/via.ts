@@ -6,9 +6,9 @@ import { unlessAborted } from "../../util/waiting/abort.ts";
 import { report, type Shell } from "../shell.ts";
 
 /** The default. It needs no address, so commands without options reach each other. */
-export const viaDefault = "multicast://239.255.0.0/16:5560";
+export const viaDefault = "mesh://";
 
-/** Returns the URLs from the options, or else from `PLEXO_VIA`, or else the default multicast network. */
+/** Returns the URLs from the options, or else from `PLEXO_VIA`, or else the default. */
 export function chooseVia(
   given: readonly string[],
   env: Readonly<Record<string, string | undefined>>,

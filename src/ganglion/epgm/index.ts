@@ -6,9 +6,11 @@
  * lost.
  */
 
+import { decideReach } from "../../io/reach.ts";
+import { checkOptions } from "../../util/checks/options.ts";
 import type { TransportError } from "../../util/errors.ts";
 import { EpgmNode } from "./node.ts";
-import type { EpgmOptions } from "./options.ts";
+import { type EpgmOptions, epgmOptionTable } from "./options.ts";
 
 export type { MulticastInterface } from "../../io/multicast-interface.ts";
 export type { MalformedReason } from "../../protocol/epgm/packet.ts";
@@ -21,14 +23,18 @@ export type { EpgmNode } from "./node.ts";
 export type { ChannelCloseOptions, EpgmChannelOptions, EpgmOptions } from "./options.ts";
 
 /**
- * Opens a node, whose sockets all its channels share.
+ * Opens a node, whose sockets all its channels share. Without `groupKey` or `open`, it stays on this machine.
  * @param failed Called for send errors that belong to no channel.
  * @throws {UsageError} if an option is invalid, or the interface does not exist.
  * @throws {TransportError} if the system provides no socket.
  */
-export function openEpgm(
-  options?: EpgmOptions,
+export async function openEpgm(
+  options: EpgmOptions = {},
   failed?: (error: TransportError) => void,
 ): Promise<EpgmNode> {
-  return EpgmNode.open(options, failed);
+  checkOptions("openEpgm", options, epgmOptionTable);
+  const hasKey = options.groupKey !== undefined;
+  const remedy = "give it groupKey, or open: true, which admits every host on the network";
+  const reach = decideReach("this EPGM node", { ...options, hasKey }, remedy);
+  return await EpgmNode.open({ ...options, interface: reach.interface }, failed);
 }

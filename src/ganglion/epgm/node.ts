@@ -27,7 +27,6 @@ import {
   type EpgmChannelOptions,
   type EpgmOptions,
   epgmChannelOptionTable,
-  epgmOptionTable,
 } from "./options.ts";
 import { SendPacer } from "./send-pacer.ts";
 
@@ -65,7 +64,6 @@ export class EpgmNode {
     failed: (error: TransportError) => void = () => {},
     found?: MulticastInterface,
   ): Promise<EpgmNode> {
-    checkOptions("openEpgm", options, epgmOptionTable);
     checkFunction("the listener for failures given to openEpgm", failed);
     const complete = completeEpgmOptions(options);
     const via =

@@ -12,8 +12,8 @@ export interface EpgmOptions {
   /** The UDP port of all groups. Default: 5560. */
   readonly port?: number | undefined;
   /**
-   * The network interface, by name or address. Default: the one with a route to multicast groups,
-   * or loopback if there is none.
+   * The network interface, by name or address. Default: with `groupKey` or `open`, the one with a route to
+   * multicast groups; otherwise loopback.
    */
   readonly interface?: string | undefined;
   /** Default: "IPv4". */
@@ -41,6 +41,8 @@ export interface EpgmOptions {
    * authenticates every packet; other packets are ignored. libzmq cannot join such a group.
    */
   readonly groupKey?: Uint8Array | undefined;
+  /** True to reach other machines without a key. Any host on the network can then join. Default: false. */
+  readonly open?: boolean | undefined;
   /** How long a closing channel answers NAKs (retransmission requests). Default: 1,000 ms. */
   readonly graceMs?: number | undefined;
 }
@@ -59,6 +61,7 @@ export const epgmOptionTable: OptionTable<EpgmOptions> = {
   heldBytesMax: "a number",
   sourcesMax: "a number",
   groupKey: "a Uint8Array",
+  open: "a boolean",
   graceMs: "a number",
 };
 
@@ -103,7 +106,7 @@ export const epgmChannelOptionTable: OptionTable<EpgmChannelOptions> = {
 };
 
 export type CompleteEpgmOptions = {
-  readonly [Name in Exclude<keyof EpgmOptions, "interface" | "groupKey">]-?: NonNullable<
+  readonly [Name in Exclude<keyof EpgmOptions, "interface" | "groupKey" | "open">]-?: NonNullable<
     EpgmOptions[Name]
   >;
 } & { readonly groupKey: Uint8Array | undefined };

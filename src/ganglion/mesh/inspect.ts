@@ -1,13 +1,18 @@
 /** What the `plexo` command can find out about meshes without joining one. */
 import { Origin } from "../../core/impulse-id.ts";
 import { systemClock } from "../../io/clock.ts";
+import { environmentKeyPath } from "../../io/key-file.ts";
 import { BeaconSocket } from "../../io/mesh/beacon-socket.ts";
 import { MeshInterfaces } from "../../io/mesh/interfaces.ts";
 import { interfacesOf, type MulticastInterface } from "../../io/multicast-interface.ts";
+import { decideReach } from "../../io/reach.ts";
 import { isLoopback, refusalOfHost } from "../../protocol/mesh/addresses.ts";
 import { decodeBeacon, encodeBeacon } from "../../protocol/mesh/beacon.ts";
 import { PeerError, TransportError } from "../../util/errors.ts";
+import { schemeOf } from "../url.ts";
+import { readMeshUrl } from "./url.ts";
 
+export { reachRemedy } from "../../io/reach.ts";
 export { meshPorts } from "../../protocol/mesh/addresses.ts";
 export { beaconPort } from "../../protocol/mesh/beacon.ts";
 
@@ -22,9 +27,7 @@ export interface ProbedMesh {
 }
 
 /** @returns The meshes that reply on this interface or on loopback, by name. */
-export async function probeMeshes(
-  via: string | undefined,
-): Promise<ReadonlyMap<string, ProbedMesh>> {
+export async function probeMeshes(via: string): Promise<ReadonlyMap<string, ProbedMesh>> {
   const meshes = new Map<string, ProbedMesh>();
   const socket = new BeaconSocket("probe");
   try {
@@ -65,15 +68,33 @@ export async function checkBeaconPort(): Promise<void> {
   }
 }
 
-/** The interfaces that a mesh with these options uses, once for each address. */
-export function usedInterfaces(
-  wanted: string | undefined,
-  hasKey: boolean,
-): readonly MulticastInterface[] {
-  const rules = new MeshInterfaces(wanted, hasKey);
-  return interfacesOf("IPv4").filter(
-    ({ address }) => rules.covers(address) && refusalOfHost(address, rules) === undefined,
-  );
+/** Where the mesh of a URL runs. */
+export interface MeshPlace {
+  readonly name: string;
+  readonly hasBeacons: boolean;
+  /** The interfaces that it uses, once for each address. */
+  readonly used: readonly MulticastInterface[];
+  /** The local addresses that it would also use if it had a key. */
+  readonly publicAddresses: readonly string[];
+}
+
+/**
+ * @returns Undefined for the URL of another transport.
+ * @throws {UsageError} if the mesh could not be opened with this URL.
+ */
+export function meshPlaceOf(url: string): MeshPlace | undefined {
+  if (schemeOf(url.trim()) !== "mesh") return undefined;
+  const { key, options } = readMeshUrl(url.trim());
+  const hasKey = key !== undefined || environmentKeyPath() !== undefined;
+  const rules = new MeshInterfaces(decideReach(url, { ...options, hasKey }).interface, hasKey);
+  const covered = interfacesOf("IPv4").filter(({ address }) => rules.covers(address));
+  const used = covered.filter(({ address }) => refusalOfHost(address, rules) === undefined);
+  return {
+    name: options.name ?? "",
+    hasBeacons: options.discovery !== false,
+    used,
+    publicAddresses: covered.filter((each) => !used.includes(each)).map(({ address }) => address),
+  };
 }
 
 /** Where the beacons of the interface with this address go. */

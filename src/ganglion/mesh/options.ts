@@ -16,15 +16,17 @@ export interface MeshOptions extends Omit<PubSubOptions, Omitted | "bind" | "pee
    * that host. One seed is enough, because members tell each other their peers.
    */
   readonly peers?: readonly Seed[] | undefined;
-  /** The name or IPv4 address of the only interface to use. `127.0.0.1` stays on this machine. Default: all. */
+  /** The name or IPv4 address of the only interface to use. Default: all with a key or `open`, else loopback. */
   readonly interface?: string | undefined;
   /** The TCP port. Default: the first free one from 5600 to 5663. */
   readonly port?: number | undefined;
   /**
    * The shared secret, at least 32 random bytes. Default: the key in the file that the environment
-   * variable `PLEXO_KEY` names. Without a key, any host on a private network can join.
+   * variable `PLEXO_KEY` names. With a key, the mesh reaches other machines.
    */
   readonly groupKey?: Uint8Array | undefined;
+  /** True to reach other machines without a key. Any host on a private network can then join. Default: false. */
+  readonly open?: boolean | undefined;
   /** False to send and heed no beacons, so that only seeds find peers. Default: true. */
   readonly discovery?: boolean | undefined;
   /** The send queue for each peer. Default: 1000 messages, policy `block`. */
@@ -56,6 +58,7 @@ export const meshLimitTable: OptionTable<Omit<MeshOptions, "name" | "peers">> = 
   interface: "a string",
   port: "a number",
   groupKey: "a Uint8Array",
+  open: "a boolean",
   discovery: "a boolean",
   stallMs: "a number",
 };

@@ -20,8 +20,11 @@ function lastError(why: string | undefined): string {
   return why === undefined ? "" : `; the last error: ${why}`;
 }
 
-/** @param own This member, as its peers would name it. */
-export function incidentOf(problem: MeshProblem, own: string): Incident {
+/**
+ * @param own This member, as its peers would name it.
+ * @param confinement Why it stays on its machine, if its user has not chosen that.
+ */
+export function incidentOf(problem: MeshProblem, own: string, confinement?: string): Incident {
   const failure = (message: string): Incident => {
     return {
       kind: "connection-failed",
@@ -49,7 +52,7 @@ export function incidentOf(problem: MeshProblem, own: string): Incident {
       return {
         kind: "peer-refused",
         remote,
-        message: `${remote} is not contacted: ${problem.why}`,
+        message: `${remote} is not contacted: ${confinement ?? problem.why}`,
       };
     }
     case "seed": {

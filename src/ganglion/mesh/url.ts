@@ -6,6 +6,7 @@ import type { MeshGanglion } from "../mesh.ts";
 import { type GanglionUrls, urlError } from "../url.ts";
 import {
   asFile,
+  asFlag,
   asNumber,
   asText,
   commonParameters,
@@ -21,24 +22,41 @@ export type OpenMeshOptions = Omit<MeshOptions, "name" | "peers">;
 export const meshUrls: GanglionUrls<"mesh", OpenMeshOptions, MeshGanglion> = {
   schemes: ["mesh"],
   help: `
-  mesh://                      all programs on the network, over TCP; for Wi-Fi,
-  mesh://NAME                  containers and VPNs. A name separates networks
+  mesh://                      all programs on this machine, over TCP and
+  mesh://NAME                  without any address; the default. A name
+                               separates networks
+    ?key=FILE                    also other machines, encrypted with a shared
+                                 key; default: $PLEXO_KEY
+    ?open                        also other machines, without a key: every
+                                 host on the network may join
     ?peers=HOST,HOST:PORT        seeds on other subnets; one is enough
-    ?interface=127.0.0.1         this machine only; or another name or address
-    ?key=FILE                    encrypts with a shared key; default: $PLEXO_KEY`,
+    ?interface=NAME              only this interface, by name or address`,
   takesSharedKey: true,
   async make(url, options) {
-    const [, name, query = ""] = /^[^:]*:\/\/([^/?#:@]*)\/?(?:\?([^#]*))?$/.exec(url) ?? [];
-    if (name === undefined)
-      throw urlError(url, "a mesh URL is mesh://NAME and parameters; hosts go into peers=HOST");
-    const { key, ...ofUrl } = readParameters(url, new URLSearchParams(query), parameters);
+    const { key, options: ofUrl } = readMeshUrl(url);
     checkOptions<OpenMeshOptions>("openGanglion", options, meshLimitTable);
     const { MeshGanglion } = await import("../mesh.ts");
     const { readKeyFile } = await import("../../io/key-file.ts");
     const groupKey = key === undefined ? options.groupKey : await readKeyFile(key);
-    return new MeshGanglion({ ...options, ...ofUrl, name, groupKey });
+    return new MeshGanglion({ ...options, ...ofUrl, groupKey });
   },
 };
+
+/** A parsed mesh URL. */
+interface MeshUrl {
+  /** The file with the shared key, if the URL names one. */
+  readonly key: string | undefined;
+  readonly options: MeshOptions;
+}
+
+/** @throws {UsageError} if the URL is malformed. */
+export function readMeshUrl(url: string): MeshUrl {
+  const [, name, query = ""] = /^[^:]*:\/\/([^/?#:@]*)\/?(?:\?([^#]*))?$/.exec(url) ?? [];
+  if (name === undefined)
+    throw urlError(url, "a mesh URL is mesh://NAME and parameters; hosts go into peers=HOST");
+  const { key, ...options } = readParameters(url, new URLSearchParams(query), parameters);
+  return { key, options: { ...options, name } };
+}
 
 const asSeeds: Reader<NonNullable<MeshOptions["peers"]>> = (text, _name, refuse) =>
   text.split(",").map((each) => {
@@ -58,6 +76,7 @@ const parameters = {
   interface: asText,
   port: asNumber,
   key: asFile,
+  open: asFlag,
   discovery: asSwitch,
   messageBytesMax: asNumber,
   queueBytesMax: asNumber,

@@ -55,7 +55,6 @@ export interface ControlCarrierParts extends Omit<MulticastCallCarrierParts, "fr
   readonly sockets: NodeSockets;
   readonly reporter: IncidentReporter;
   readonly messageBytesMax: number;
-  readonly groupKey: Uint8Array | undefined;
   received(received: ReceivedControl): void;
   /** `peers`, `isOpening` or `isDiscovering` has changed. */
   changed(): void;
@@ -66,7 +65,6 @@ export class MulticastControlCarrier implements Talk {
   readonly isOverheard = true;
   /** Never: the node reads everything that arrives, even if a reactant is slow. */
   readonly isHeld = false;
-  readonly realm?: string;
   readonly calls: MulticastCallCarrier;
   readonly #parts: ControlCarrierParts;
   readonly #frames: BroadcastFrames;
@@ -100,7 +98,11 @@ export class MulticastControlCarrier implements Talk {
     const frameBytesMax = parts.messageBytesMax + headBytesMax / 2;
     this.calls = new MulticastCallCarrier(this, { ...parts, frameBytesMax });
     this.#frames = new BroadcastFrames(peerNameOf(parts.control.instanceId));
-    if (parts.groupKey !== undefined) this.realm = `key ${fingerprintOf(parts.groupKey)}`;
+  }
+
+  get realm(): string | undefined {
+    const { groupKey } = this.#parts.sockets;
+    return groupKey && `key ${fingerprintOf(groupKey)}`;
   }
 
   get name(): string {

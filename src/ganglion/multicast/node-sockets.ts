@@ -44,7 +44,7 @@ export interface NodeSocketsOwner {
 }
 
 export class NodeSockets {
-  readonly #options: EpgmOptions;
+  #options: EpgmOptions;
   readonly #owner: NodeSocketsOwner;
   #node: EpgmNode | undefined;
   #watch: InterfaceWatch | undefined;
@@ -66,6 +66,11 @@ export class NodeSockets {
   /** The node with the sockets; undefined until it has opened. */
   get node(): EpgmNode | undefined {
     return this.#node;
+  }
+
+  /** Undefined until `open` is called. */
+  get groupKey(): Uint8Array | undefined {
+    return this.#options.groupKey;
   }
 
   /** True while loopback substitutes for the named interface. */
@@ -90,7 +95,8 @@ export class NodeSockets {
   }
 
   /** @throws {UsageError} if an option is invalid. @throws {TransportError} */
-  async open(): Promise<EpgmNode> {
+  async open(groupKey: Uint8Array | undefined): Promise<EpgmNode> {
+    this.#options = { ...this.#options, groupKey };
     const { interface: given, family = "IPv4" } = this.#options;
     const down = downDevices(family);
     if (!given) this.#choice = new InterfaceChoice(down);
@@ -286,11 +292,11 @@ export function epgmOptionsOf(
   network: string,
   port: number,
 ): EpgmOptions {
-  const { interface: via, hops, bitsPerSecond, groupKey } = options;
+  const { interface: via, hops, bitsPerSecond } = options;
   const { messageBytesMax, windowBytesMax, graceMs } = options;
   const family = network.includes(":") ? "IPv6" : "IPv4";
   const limits = { messageBytesMax, windowBytesMax, graceMs };
-  return { port, interface: via, family, hops, bitsPerSecond, groupKey, ...limits };
+  return { port, interface: via, family, hops, bitsPerSecond, ...limits };
 }
 
 function stayError(via: MulticastInterface, other: MulticastInterface): TransportError {

@@ -14,8 +14,8 @@ export interface MulticastOptions extends GanglionOptions {
   /** The UDP port of all groups; the same on all nodes. Default: 5560. */
   readonly port?: number | undefined;
   /**
-   * The network interface, by name or address. Default: the one with a route to multicast groups,
-   * or loopback if there is none. While a named interface is down, the node uses loopback.
+   * The network interface, by name or address. Default: with a key or `open`, the one with a route to
+   * multicast groups; otherwise loopback. While a named interface is down, the node uses loopback.
    */
   readonly interface?: string | undefined;
   /** The TTL: how many routers a packet may pass, plus one. Default: 1, the local network only. */
@@ -26,9 +26,12 @@ export interface MulticastOptions extends GanglionOptions {
   readonly heartbeatIntervalMs?: number | undefined;
   /**
    * A key of at least 32 random bytes, shared by all nodes. It encrypts and authenticates all
-   * traffic.
+   * traffic, and lets the node reach other machines. Default: the key in the file that the environment
+   * variable `PLEXO_KEY` names.
    */
   readonly groupKey?: Uint8Array | undefined;
+  /** True to reach other machines without a key. Any host on the network can then join. Default: false. */
+  readonly open?: boolean | undefined;
   /**
    * Holds the messages of each type while it has no address or its rate limit is reached. Default:
    * 1000 messages, policy `block`.
@@ -60,6 +63,7 @@ export const multicastLimitTable: OptionTable<
   bitsPerSecond: "a number",
   heartbeatIntervalMs: "a number",
   groupKey: "a Uint8Array",
+  open: "a boolean",
   queue: queueOptionTable,
   queueBytesMax: "a number",
   messageBytesMax: "a number",

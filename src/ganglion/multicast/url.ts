@@ -6,6 +6,7 @@ import type { MulticastGanglion } from "../multicast.ts";
 import { type GanglionUrls, type UrlMulticast, urlError } from "../url.ts";
 import {
   asFile,
+  asFlag,
   asNumber,
   commonParameters,
   type Reader,
@@ -19,18 +20,16 @@ export type OpenMulticastOptions = Omit<MulticastOptions, "network" | "port" | "
 export const multicastUrls: GanglionUrls<"multicast", OpenMulticastOptions, MulticastGanglion> = {
   schemes: ["multicast"],
   help: `
-  multicast://                 all programs on the network, without any address;
-                               the default
-    ?interface=127.0.0.1         this machine only; or another name or address
-    ?key=FILE                    encrypts with a shared key; default: $PLEXO_KEY
+  multicast://                 the same over UDP multicast, as pyplexo uses
+    ?key=FILE  ?open             also other machines, as for a mesh
+    ?interface=NAME              the interface, by name or address
     ?bitsPerSecond=5000000       limits the rate of each type, as Wi-Fi needs`,
   async make(url, options) {
     const { keyFile, options: ofUrl } = readMulticastUrl(url);
     checkOptions<OpenMulticastOptions>("openGanglion", options, multicastLimitTable);
     const { MulticastGanglion } = await import("../multicast.ts");
-    const { readEnvironmentKey, readKeyFile } = await import("../../io/key-file.ts");
-    const given = keyFile === undefined ? options.groupKey : await readKeyFile(keyFile);
-    const groupKey = given ?? (await readEnvironmentKey());
+    const { readKeyFile } = await import("../../io/key-file.ts");
+    const groupKey = keyFile === undefined ? options.groupKey : await readKeyFile(keyFile);
     return new MulticastGanglion({ ...options, ...ofUrl, groupKey });
   },
   multicastOf,
@@ -47,6 +46,7 @@ const asInterface: Reader<string> = (text, _name, refuse) =>
 const parameters = {
   interface: asInterface,
   key: asFile,
+  open: asFlag,
   bitsPerSecond: asNumber,
   hops: asNumber,
   messageBytesMax: asNumber,

@@ -1,5 +1,6 @@
 /** The operations on a plexus that requesters and responders share. */
 
+import { confinementOf } from "../../core/ganglion.ts";
 import type { HandlerHook } from "../../core/handler-hook.ts";
 import { type ArrivalMetadata, Impulse } from "../../core/impulse.ts";
 import type { Requests } from "../../core/native-requests.ts";
@@ -111,6 +112,11 @@ export class RequestHost {
     return this.#ganglia.find(
       ({ control }) => control?.peers === undefined && control?.calls?.reaches("") === false,
     )?.ganglion.name;
+  }
+
+  /** Why a transport stays on this machine; undefined if none does. */
+  confinement(): string | undefined {
+    return confinementOf(this.#ganglia.map(({ ganglion }) => ganglion));
   }
 
   /** Why a request cannot pass the server of a client transport; undefined if there is no reason. */

@@ -45,6 +45,8 @@ export interface Absence {
   readonly disconnected: string | undefined;
   readonly loss: Loss | undefined;
   readonly isInboxDenied: boolean;
+  /** Why a transport stays on this machine. */
+  readonly confinement: string | undefined;
   /** False if a command or a server asks for its caller, who has no option `match`. */
   readonly canMatch: boolean;
   readonly nowMs: number;
@@ -52,9 +54,10 @@ export interface Absence {
 
 export function noResponderError(topic: string, absence: Absence): NoAnswerError {
   const [cause, text] = explain(absence);
-  const { key } = absence;
+  const { key, confinement } = absence;
+  const reach = cause === "never-seen" && confinement !== undefined ? `; ${confinement}` : "";
   const what = key === undefined ? topic : `${topic} for the key ${JSON.stringify(key)}`;
-  return new NoAnswerError("nobody", `nobody answers ${what}${text}`, {
+  return new NoAnswerError("nobody", `nobody answers ${what}${text}${reach}`, {
     details: key === undefined ? { topic, cause } : { topic, cause, key },
   });
 }

@@ -60,7 +60,7 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
   try {
     const via = chooseVia(options.via, shell.env);
     const ganglia = await joinAll(plexus, via, {}, shell.interruption);
-    programFinder.watch(ganglia);
+    programFinder.watch(ganglia, via);
     await plexus.answer(question, handler, { concurrency: options.jobs }).ready;
     if (!quiet) {
       report(

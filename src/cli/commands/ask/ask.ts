@@ -78,14 +78,15 @@ export async function ask(
   let network: Network | undefined;
   let isAnswered: boolean | undefined;
   try {
-    programFinder.watch(await joinAll(plexus, via, {}, shell.interruption));
+    programFinder.watch(await joinAll(plexus, via, {}, shell.interruption), via);
     if (!payloadFormatOf(topic).needsSchema) {
       if (givenTopic !== undefined) isAnswered = await send(givenTopic);
       else if (hasNats) isAnswered = await sendBlindly(defaultReplyTopic(topic), send);
     }
     if (isAnswered === undefined) {
       network = new Network(plexus, { skipsCounters: true });
-      const announced = await findAnswerTopic(network, type, leftMs(), options.via, shell);
+      const nobody = (): Error => noResponderError(topic, options.via, plexus.confinement);
+      const announced = await findAnswerTopic(network, type, leftMs(), nobody, shell);
       const answerTopic = givenTopic ?? announced;
       // The reply would queue behind the descriptions of all other programs.
       if (![topic, answerTopic].some((each) => payloadFormatOf(each).needsSchema)) network.close();
@@ -163,7 +164,7 @@ async function findAnswerTopic(
   network: Network,
   type: ServedType,
   timeoutMs: number,
-  via: readonly string[],
+  nobody: () => Error,
   { interruption }: Shell,
 ): Promise<string> {
   interruption.throwIfAborted();
@@ -181,7 +182,7 @@ async function findAnswerTopic(
       interruption.addEventListener("abort", () => reject(interruption.reason as Error), {
         once: true,
       });
-      timer = setTimeout(() => reject(noResponderError(topic, via)), timeoutMs);
+      timer = setTimeout(() => reject(nobody()), timeoutMs);
       check();
     });
   } finally {
@@ -193,9 +194,14 @@ function endsInCodec(name: string): boolean {
   return isCompleteTopic(name) && isKnownCodec(codecNameOf(name));
 }
 
-function noResponderError(topic: string, via: readonly string[]): NoAnswerError {
+function noResponderError(
+  topic: string,
+  via: readonly string[],
+  confinement: string | undefined,
+): NoAnswerError {
   // The reply type comes from the responder's description, which a server may hide.
   const reasons = new Set(via.flatMap((url) => traitsOf(url).whyNothingSeen ?? []));
+  if (confinement !== undefined) reasons.add(confinement);
   return new NoAnswerError(
     "nobody",
     `no responder for ${topic}; start plexo answer, or a program that calls answer()` +

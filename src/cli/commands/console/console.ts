@@ -67,7 +67,7 @@ export async function runConsole(
   }
 }
 
-/** Looks on loopback and for meshes, if discovery finds no program. */
+/** Looks on other transports, if discovery finds no program. */
 async function hintsAt(
   network: Network,
   ganglia: readonly Ganglion[],
@@ -80,7 +80,9 @@ async function hintsAt(
     if (error instanceof ClosedError) return [];
     throw error;
   }
-  return network.nodes.length === 0 ? await hintsWhenAlone(ganglia, urls, shell) : [];
+  return network.nodes.length === 0
+    ? await hintsWhenAlone({ ganglia, urls, args: shell.args })
+    : [];
 }
 
 async function checkFolder(path: string): Promise<void> {

@@ -3,6 +3,8 @@ import process from "node:process";
 import { type Command, InvalidArgumentError } from "commander";
 import { jsonOption } from "../../options.ts";
 
+export const multicastPortDefault = 5560;
+
 export interface DoctorOptions {
   /** The interface to test multicast on; nothing is sent on any other. Default: loopback only. */
   readonly interface?: string;
@@ -26,7 +28,7 @@ export function addDoctor(program: Command, run: (options: DoctorOptions) => Pro
       parseName,
     )
     .option("--port <number>", "TCP port that should be free; repeatable", addPort)
-    .option("--multicast-port <number>", "UDP port of multicast", parsePort, 5560)
+    .option("--multicast-port <number>", "UDP port of multicast", parsePort, multicastPortDefault)
     .addOption(jsonOption())
     .addHelpText("after", help)
     .action(run);

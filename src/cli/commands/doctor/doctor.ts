@@ -1,12 +1,11 @@
 /** `plexo doctor`: checks this machine for problems that would keep plexo from working. */
 import process from "node:process";
 import { onOneLine } from "../../../util/text/one-line.ts";
-import { loopbackHints, meshHints } from "../../connect/program-search.ts";
-import { viaDefault } from "../../connect/via.ts";
+import { multicastHints, otherMeshHints } from "../../connect/program-search.ts";
 import { LineOutput } from "../../output/line-output.ts";
 import { Screen } from "../../output/screen.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
-import type { DoctorOptions } from "./command.ts";
+import { type DoctorOptions, multicastPortDefault } from "./command.ts";
 import type { Finding } from "./finding.ts";
 import { examineFirewall } from "./firewall/check.ts";
 import { examineKey, examineMeshFirewall, examineMeshPorts } from "./mesh-checks.ts";
@@ -82,7 +81,10 @@ async function examine(options: DoctorOptions): Promise<readonly Finding[]> {
     examineBuffer(),
   ]);
   // One after the other, to stay within `checkFilesMax`.
-  const mesh = networkInterface && [await examineMeshPorts(), ...(await examineMeshFirewall())];
+  const mesh = networkInterface && [
+    await examineMeshPorts(),
+    ...(await examineMeshFirewall("mesh://?open")),
+  ];
   return [...known, ...found.flat(), ...(mesh ?? []), await examineKey()];
 }
 
@@ -91,11 +93,15 @@ async function localProgramHints(
   { interface: given, multicastPort }: DoctorOptions,
   findings: readonly Finding[],
 ): Promise<readonly string[]> {
-  const isDefault = given === undefined && viaDefault.endsWith(`:${multicastPort}`);
+  const isDefault = given === undefined && multicastPort === multicastPortDefault;
   const hasCheckedNetwork = findings.some(({ check }) => check === "multicast");
   if (!isDefault || !hasCheckedNetwork) return [];
-  const invocation = { args: ["ls"] };
-  return (await Promise.all([meshHints(invocation), loopbackHints(invocation)])).flat();
+  const args = ["ls"];
+  const hints = await Promise.all([
+    otherMeshHints({ ganglia: [], urls: ["mesh://?interface=127.0.0.1"], args }),
+    multicastHints("multicast://?interface=127.0.0.1", args),
+  ]);
+  return hints.flat();
 }
 
 function skippedFinding(why: string): Finding {

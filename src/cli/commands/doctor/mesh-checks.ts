@@ -6,8 +6,9 @@ import type { MulticastInterface } from "plexo/epgm";
 import {
   beaconPort,
   checkBeaconPort,
+  meshPlaceOf,
   meshPorts,
-  usedInterfaces,
+  reachRemedy,
 } from "../../../ganglion/mesh/inspect.ts";
 import { readEnvironmentKey } from "../../../io/key-file.ts";
 import type { Finding } from "./finding.ts";
@@ -38,14 +39,11 @@ export async function examineMeshPorts(): Promise<Finding> {
   return { check, state: "note", text, remedy: "stop a program, or use mesh://?port=NUMBER" };
 }
 
-/** Checks every interface that a mesh with these options uses. Equal findings are given once. */
-export async function examineMeshFirewall(
-  wanted?: string,
-  hasKey = false,
-): Promise<readonly Finding[]> {
+/** Checks every interface that the mesh of a URL uses. Equal findings are given once. */
+export async function examineMeshFirewall(url: string): Promise<readonly Finding[]> {
   const findings = new Map<string, Finding>();
   // One after the other, because each check opens files.
-  for (const via of usedInterfaces(wanted, hasKey || Boolean(process.env["PLEXO_KEY"])))
+  for (const via of meshPlaceOf(url)?.used ?? [])
     for (const each of await examineFirewallOn(via)) findings.set(JSON.stringify(each), each);
   return [...findings.values()];
 }
@@ -82,8 +80,15 @@ export async function examineKey(): Promise<Finding> {
     return { ...wrong, evidence: error.message };
   }
   if (key === undefined) {
-    const text = "Without a key, a mesh or multicast is open to any host on an attached network";
-    return { check: "key", state: "note", text, evidence: "PLEXO_KEY is not set", remedy };
+    const text = "Without a key, mesh:// and multicast:// stay on this machine";
+    const evidence = "PLEXO_KEY is not set";
+    return {
+      check: "key",
+      state: "note",
+      text,
+      evidence,
+      remedy: `to reach others, ${reachRemedy}`,
+    };
   }
   if (key.length < 32) return { ...wrong, evidence: "it has fewer than 32 bytes", remedy };
   return {

@@ -22,14 +22,14 @@ export interface MulticastTarget {
 }
 
 /**
- * The interface that multicast uses; undefined if there is none.
+ * The interface that multicast uses with a key or `open`; undefined if there is none. Sends nothing.
  * @throws {UsageError} if the interface in `place` does not exist.
  */
 export async function findInterface(
   place: MulticastTarget,
 ): Promise<MulticastInterface | undefined> {
   try {
-    const node = await openEpgm(place);
+    const node = await openEpgm({ ...place, open: true });
     await node.close();
     return node.interface;
   } catch (error) {
@@ -186,8 +186,7 @@ export function untestedFinding(networkInterface: MulticastInterface, isNamed: b
     check,
     state,
     text: "Whether the network carries multicast to other machines",
-    remedy:
-      "npx plexo echo dev.Try.json there, and here: npx plexo send dev.Try.json 1; if nothing arrives, use mesh://",
+    remedy: `npx plexo echo dev.Try.json --via "multicast://?open" there, and here: npx plexo send dev.Try.json 1 --via "multicast://?open"; if nothing arrives, use mesh://`,
   };
 }
 
@@ -200,7 +199,7 @@ async function measureLoopback(via: string, port: number): Promise<number | unde
   const outcome = new Promise<number | TransportError | undefined>((resolve) => {
     settle = resolve;
   });
-  const options = { interface: via, port, graceMs: 0 };
+  const options = { interface: via, port, open: true, graceMs: 0 };
   // Two nodes, because a node does not receive its own messages.
   const receiver = await openEpgm(options);
   const sender = await openEpgm(options, settle);

@@ -102,7 +102,7 @@ export async function echo(
       printTopicHints([topic], shell, kept && !isPattern(topic));
     }
     const ganglia = await joinAsListener(plexus, via, shell.interruption);
-    programFinder.watch(ganglia);
+    programFinder.watch(ganglia, via);
     const places = describeTransports(ganglia, via);
     if (kept) void reportMissingSnapshots(monitor, topics, notify);
     if (kept && topics.some(isPattern) && via.some((url) => /[?&]stream=/.test(url))) {

@@ -81,7 +81,7 @@ export async function hz(topic: string, options: HzOptions, shell: Shell): Promi
     plexus.reactRaw(topic, (bytes, impulse) => meters.record(impulse.topic, bytes.length));
     if (!options.quiet) printTopicHints([topic], output.shell);
     const ganglia = await joinAsListener(plexus, via, shell.interruption);
-    programFinder.watch(ganglia);
+    programFinder.watch(ganglia, via);
     const places = describeTransports(ganglia, via);
     const isSilent = (): boolean => meters.isEmpty;
     timers.push(reportSilence({ topics: [topic], places, isSilent }, options, output.shell));

@@ -45,9 +45,8 @@ export async function playLive(
   let result: PlayResult;
   try {
     // Otherwise a publisher would drop messages for a slow subscriber.
-    programFinder.watch(
-      await joinAll(plexus, via, { ...timeouts, queue: { policy: "block" } }, signal),
-    );
+    const ganglia = await joinAll(plexus, via, { ...timeouts, queue: { policy: "block" } }, signal);
+    programFinder.watch(ganglia, via);
     const sent = topics.filter(({ answerTopic }) => options.requests || answerTopic === undefined);
     const names = sent.map(({ topic }) => topic);
     if (waitMs > 0 && names.length > 0) await awaitReceivers(plexus, names, waitMs, signal);
@@ -94,9 +93,10 @@ async function awaitReceivers(
   const pause = (delayMs: number): Promise<"late"> => sleep(delayMs, "late", { signal });
   try {
     if ((await Promise.race([first, settled, pause(waitMs)])) === "late") {
+      const reach = plexus.confinement === undefined ? "" : `; ${plexus.confinement}`;
       throw new TransportError(
         `no receiver for any recorded topic within ${waitMs} ms; start one, or raise --wait ` +
-          "(0 plays without waiting)",
+          `(0 plays without waiting)${reach}`,
         { details: { waitMs } },
       );
     }

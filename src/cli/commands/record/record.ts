@@ -148,7 +148,7 @@ class Session {
   async #join(programFinder: ProgramFinder): Promise<string> {
     try {
       const ganglia = await joinAsListener(this.#plexus, this.#urls, this.#shell.interruption);
-      programFinder.watch(ganglia);
+      programFinder.watch(ganglia, this.#urls);
       return describeTransports(ganglia, this.#urls);
     } catch (cause) {
       // An empty file would be in the way of the next attempt.

@@ -13,7 +13,6 @@ import { clientsMaxDefault } from "../../../server/clients/options.ts";
 import { type MountedConsole, mountConsole } from "../../../server/console/server.ts";
 import { listenHttp } from "../../../server/http/listen.ts";
 import { makeLatch } from "../../../util/waiting/latch.ts";
-import { ProgramFinder } from "../../connect/program-finder.ts";
 import { printLoginUrl } from "../../connect/token-file.ts";
 import { withLoginHidden } from "../../connect/via.ts";
 import { typesIn } from "../../input/types-module.ts";
@@ -56,7 +55,6 @@ export async function serve(
     else void started.then((route) => route(request, response));
   });
   const plexus = new Plexus({ name, kept: keptByBridge });
-  const programFinder = new ProgramFinder(shell, { quiet, hasUrlArguments: true });
   const stopReports = reportIncidents(plexus, shell, { quiet, isBridge: true });
   const hasLost = isPrivateChild(shell) ? watchLosses(plexus, shell.interruption) : undefined;
   let log: Log | undefined;
@@ -97,7 +95,6 @@ export async function serve(
     for (const [topic, { neuron }] of catalog.declarations)
       if (neuron.isKept && catalog.serves(topic))
         observer.monitor.subscribeKept(topic, neuron.hasKeys);
-    programFinder.watch(plexus.internals.host.ganglia().map(({ ganglion }) => ganglion));
     // A page of another site has no token, so the host name need not be checked.
     const access = {
       authorize: authorizerOf(tokens),
@@ -149,7 +146,6 @@ export async function serve(
     await Promise.race([stopped, Promise.all([stopped, opened])]);
   } finally {
     removeBrowserFile?.();
-    programFinder.stop();
     server.close();
     server.closeAllConnections();
     // First, so that waiting for clients takes no time from the transports.

@@ -1,7 +1,7 @@
 /** The transports that `plexo serve` bridges: what each carries, and whether it works. */
 import type { OpenOptions, Plexus } from "plexo";
 import { makeGanglion } from "../../../ganglion/open.ts";
-import { describeTransports } from "../../connect/listen.ts";
+import { transportNameOf } from "../../connect/listen.ts";
 import { report, type Shell } from "../../shell.ts";
 import { answerClients } from "../bridge/answer.ts";
 import { loadRoutesFor } from "../bridge/devices.ts";
@@ -71,7 +71,7 @@ function watch(
   }
   return {
     get name() {
-      return describeTransports([ganglion], [url]);
+      return transportNameOf(ganglion, url);
     },
     opened,
     problem() {

@@ -15,7 +15,7 @@ import { examineInterface, examineLoopback, findInterface } from "../doctor/mult
 /**
  * Checks the interfaces that the command uses.
  * @param urls The URLs of the ganglia, which may name an interface.
- * @param isAlone True if no program was found, not even on loopback or in a mesh.
+ * @param isAlone True if no program was found, not even on another transport.
  */
 export async function examineMachine(
   ganglia: readonly Ganglion[],
@@ -23,20 +23,20 @@ export async function examineMachine(
   isAlone: boolean,
 ): Promise<readonly Finding[]> {
   const isNamed = urls.some((url) => traitsOf(url).multicastOf?.(url) !== undefined);
-  const places = ganglia.flatMap(({ name }) => {
+  const places = ganglia.flatMap(({ name, confinement }) => {
     const multicast = traitsOf(name).multicastOf?.(name);
     // The checks are for IPv4, and prove nothing about an IPv6 network.
     return multicast?.ipv4 === undefined
       ? []
-      : { ...multicast.ipv4, interface: multicast.interface };
+      : { ...multicast.ipv4, interface: multicast.interface, confinement };
   });
   const found = await Promise.all(
-    places.map(async ({ network, ...place }) => {
+    places.map(async ({ network, confinement, ...place }) => {
       const networkInterface = await findInterface(place);
       if (networkInterface === undefined) return [];
       const tcp: readonly [] = [];
       const firewall = examineFirewall({ networkInterface, port: place.port, network, tcp });
-      const own = examineInterface(networkInterface, isNamed);
+      const own = confinement === undefined ? examineInterface(networkInterface, isNamed) : [];
       const text = `No program was found on ${networkInterface.name}: none runs, or its network does not carry multicast`;
       const remedy =
         "VLANs, VPNs, Docker and switches with IGMP snooping but no querier stop multicast; mesh:// in all programs works there";
@@ -45,13 +45,8 @@ export async function examineMachine(
       return [...own, await examineLoopback(place), ...(await firewall), ...carrier];
     }),
   );
-  const meshes = await Promise.all(urls.filter((url) => /^\s*mesh:/i.test(url)).map(examineMesh));
+  const meshes = await Promise.all(urls.map(examineMeshFirewall));
   return [...found.flat(), ...meshes.flat(), ...(await examineListeners(urls))].flatMap(findingOf);
-}
-
-async function examineMesh(url: string): Promise<readonly MachineFinding[]> {
-  const query = new URLSearchParams(url.split("?")[1]);
-  return await examineMeshFirewall(query.get("interface") ?? undefined, query.has("key"));
 }
 
 /** Checks whether the firewall admits connections to the ports that the URLs listen on. */

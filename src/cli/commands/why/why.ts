@@ -8,7 +8,7 @@ import { idOfSchema, loadSchema } from "plexo/schemas";
 import { onOneLine } from "../../../util/text/one-line.ts";
 import { awaitLateReplies } from "../../connect/late-replies.ts";
 import { joinAsObserver, observerUrlOf } from "../../connect/observe.ts";
-import { hintsWhenAlone, meshBoundaryHints } from "../../connect/program-search.ts";
+import { boundaryHints, otherMeshHints, programsElsewhere } from "../../connect/program-search.ts";
 import { asPassive, chooseVia } from "../../connect/via.ts";
 import { formatFindings } from "../../output/findings.ts";
 import { LineOutput } from "../../output/line-output.ts";
@@ -84,21 +84,24 @@ async function find(
     // The command's own errors explain the rest: it sees only programs that it can reach.
     const isCutOff = known.some(({ cause, state }) => cause === "connection" && state !== "note");
     const isAlone = network.nodes.length === 0;
-    const hints = isAlone ? await hintsWhenAlone(joined, urls, shell) : [];
+    const searcher = { ganglia: joined, urls, args: shell.args };
+    const hints = isAlone ? await programsElsewhere(searcher) : [];
+    const boundaries = isMissing ? boundaryHints(searcher) : [];
     const machine =
       isMissing || isCutOff
         ? await examineMachine(joined, urls, isAlone && hints.length === 0)
         : [];
     const localProblems = [...own, ...peers, ...machine];
     if (isAlone) {
-      return [...(localProblems.length > 0 ? localProblems : known), ...hints.map(asElsewhere)];
+      const elsewhere = (hints.length > 0 ? hints : boundaries).map(asElsewhere);
+      return [...(localProblems.length > 0 ? localProblems : known), ...elsewhere];
     }
     // A program that seems to be missing may only be cut off by a local problem.
     const hasLocalProblem = localProblems.length > 0;
-    const elsewhere = isMissing ? (await meshBoundaryHints(urls)).map(asElsewhere) : [];
+    const elsewhere = isMissing ? [...boundaries, ...(await otherMeshHints(searcher))] : [];
     return [
       ...localProblems,
-      ...elsewhere,
+      ...elsewhere.map(asElsewhere),
       ...known.map((each) => (hasLocalProblem ? asUncertain(each) : each)),
     ];
   } finally {
@@ -149,8 +152,8 @@ function findingOf({ kind, reason, code, message, ganglion }: Incident): Finding
   const isOwn = kind === "dropped" && reason !== "malformed";
   // examineMachine reports the interface.
   if (kind === "nobody-listens" || kind === "loopback-only" || isOwn) return [];
-  // An open mesh works, and one program that has crashed does not concern the others.
-  if (kind === "unprotected" || code === "peer-silent") return [];
+  // One program that has crashed does not concern the others.
+  if (code === "peer-silent") return [];
   return {
     cause: "connection",
     state: code === "pair-taken" || code === "peers-silent" ? "unseen" : "wrong",
