@@ -19,7 +19,7 @@ test.each([
   "//h:1",
 ])("%j has an unknown scheme, and the error names the known ones", async (url) => {
   const known =
-    "multicast://, mesh://, mqtt://, mqtts://, nats://, pair://, pair+ipc://, pubsub://, pubsub+ipc://, ws://, wss://";
+    "mesh://, multicast://, mqtt://, mqtts://, nats://, pair://, pair+ipc://, pubsub://, pubsub+ipc://, ws://, wss://";
   await expect(openGanglion(url)).rejects.toThrow(
     `"${url}" is not the URL of a ganglion: it must begin with one of ${known}`,
   );

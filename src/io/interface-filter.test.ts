@@ -15,6 +15,14 @@ test("an address with a label belongs to its interface", () => {
   }
 });
 
+test("on loopback, a sender behind a router is ignored", () => {
+  pretendInterfaces({ lo: "127.0.0.1/8", eth0: "10.0.0.1/24" });
+  const loopback = { name: "lo", address: "127.0.0.1", family: "IPv4", internal: true } as const;
+  expect(new InterfaceFilter(loopback).isElsewhere("192.168.9.9")).toBe(true);
+  expect(new InterfaceFilter(loopback).isElsewhere("127.0.0.1")).toBe(false);
+  expect(new InterfaceFilter(via).isElsewhere("192.168.9.9")).toBe(false);
+});
+
 test("an interface that comes later is known soon", () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());

@@ -37,30 +37,30 @@ export function decideReach(
   // An empty name, as from an unset variable, selects no interface.
   const named = options.interface || undefined;
   if (options.hasKey || options.open === true) return { interface: named, confinement: undefined };
-  const outward = outwardOption(named, options);
-  if (outward !== undefined)
-    throw new UsageError(`${name} has no key, so it may not use ${outward}; ${remedy}`);
-  if (named === undefined) {
-    const confinement = `${name} has no key, so it stays on this machine; to reach others, ${remedy}`;
-    return { interface: loopback, confinement };
-  }
-  // By address, because the loopback interface can also have addresses that other hosts reach.
-  const address = options.family === "IPv6" ? "::1" : loopback;
-  return { interface: isLoopback(named) ? named : address, confinement: undefined };
-}
-
-/** Describes the first option that leads to other machines. */
-function outwardOption(named: string | undefined, options: ReachOptions): string | undefined {
-  if (named !== undefined && !isLoopbackInterface(named)) return `the interface ${named}`;
-  // Linux has no IPv6 multicast on loopback.
-  if (named === undefined && options.family === "IPv6") return "an IPv6 network";
+  const refuse = (what: string): never => {
+    throw new UsageError(`${name} has no key, so it may not use ${what}; ${remedy}`);
+  };
   const seed = options.peers?.find(({ host }) => !isOwnHost(host));
-  return seed && `the seed ${seed.host}`;
+  if (seed !== undefined) refuse(`the seed ${seed.host}`);
+  if (named !== undefined) {
+    const address = loopbackAddressOf(named, options.family) ?? refuse(`the interface ${named}`);
+    return { interface: address, confinement: undefined };
+  }
+  // Linux has no IPv6 multicast on loopback.
+  if (options.family === "IPv6") refuse("an IPv6 network");
+  const confinement = `${name} has no key, so it stays on this machine; to reach others, ${remedy}`;
+  return { interface: loopback, confinement };
 }
 
-function isLoopbackInterface(name: string): boolean {
-  if (isLoopbackAddress(name)) return true;
-  return (hostInterfaces().get(name) ?? []).some(({ address }) => isLoopbackAddress(address));
+/**
+ * A name is not enough, because the loopback interface can also have addresses that other hosts reach.
+ * @returns Undefined for any other interface.
+ */
+function loopbackAddressOf(named: string, family: string = "IPv4"): string | undefined {
+  if (isLoopbackAddress(named)) return named;
+  const addresses = hostInterfaces().get(named) ?? [];
+  return addresses.find((each) => each.family === family && isLoopbackAddress(each.address))
+    ?.address;
 }
 
 /** Resolves no name, because the query would leave the machine. */

@@ -23,10 +23,9 @@ export function usesDefaultTransport(urls: readonly string[]): boolean {
   return urls.length === 1 && urls[0] === viaDefault;
 }
 
-/** For a command that has found no program at all: where programs are, or else what it cannot reach. */
+/** For a command that has found no program at all: where programs are, and what it cannot reach. */
 export async function hintsWhenAlone(searcher: Searcher): Promise<readonly string[]> {
-  const found = await programsElsewhere(searcher);
-  return found.length > 0 ? found : boundaryHints(searcher);
+  return [...(await programsElsewhere(searcher)), ...boundaryHints(searcher)];
 }
 
 /** Gives a command for each place with programs. Sends only where the command's own transports may. */

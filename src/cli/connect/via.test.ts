@@ -25,9 +25,9 @@ describe("chooseVia", () => {
   });
 
   test.each([{}, { PLEXO_VIA: "" }, { PLEXO_VIA: " , " }])(
-    "without a URL in PLEXO_VIA, %j, multicast is used",
+    "without a URL in PLEXO_VIA, %j, a mesh is used",
     (env) => {
-      expect(chooseVia([], env)).toEqual(["multicast://239.255.0.0/16:5560"]);
+      expect(chooseVia([], env)).toEqual(["mesh://"]);
     },
   );
 });

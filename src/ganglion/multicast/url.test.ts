@@ -42,7 +42,7 @@ describe("a multicast node's URL", () => {
     ["multicast://?key=", /its key names no file$/],
     [
       "multicast://?bind",
-      /its parameter bind is unknown; known: interface, key, bitsPerSecond, hops, messageBytesMax, segment, echoGuardMs$/,
+      /its parameter bind is unknown; known: interface, key, open, bitsPerSecond, hops, messageBytesMax, segment, echoGuardMs$/,
     ],
   ])("%j is refused", (url, message) => {
     expect(() => readMulticastUrl(url)).toThrow(UsageError);

@@ -3,7 +3,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { openGanglion } from "plexo";
 import { MulticastGanglion } from "plexo/multicast";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  onTestFinished,
+  test,
+  vi,
+} from "vitest";
 import { BuiltCommand } from "../../support/cli/command.ts";
 import { type Outcome, TestShell } from "../../support/cli/shell.ts";
 import { freePort } from "../../support/free-port.ts";
@@ -79,14 +89,18 @@ describe("plexo keygen --shared", () => {
     await expect(openGanglion(url)).rejects.toThrow(/^PLEXO_KEY holds a key; [a-z ]+$/);
   });
 
-  test("a multicast node that ignores PLEXO_KEY reports it", async () => {
-    vi.stubEnv("PLEXO_KEY", "a.key");
-    const node = new MulticastGanglion({ interface: "127.0.0.1", port: await freePort() });
-    const kinds: string[] = [];
-    node.on("incident", ({ kind }) => kinds.push(kind));
-    await node.opened;
-    await node.close();
-    expect(kinds).toEqual(["unprotected"]);
+  test("the constructor of a multicast node reads PLEXO_KEY", async () => {
+    const file = join(folder, "a.key");
+    await new TestShell().run("keygen", "--shared", file);
+    const port = await freePort();
+    vi.stubEnv("PLEXO_KEY", file);
+    const node = new MulticastGanglion({ interface: "127.0.0.1", port });
+    vi.unstubAllEnvs();
+    onTestFinished(() => node.close());
+    const arrived = new Promise((resolve) => node.reactRaw("a.B.string_UTF-8", resolve));
+    const url = `multicast://239.255.0.0/16:${port}?interface=127.0.0.1&key=${file}`;
+    expect((await sent("secret", url)).exitCode).toBe(0);
+    expect(String(Buffer.from(await arrived))).toBe("secret");
   });
 });
 

@@ -8,12 +8,13 @@ import { join } from "node:path";
 import { Neuron, openGanglion, Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { meshHints } from "../../../src/cli/connect/program-search.ts";
+import { otherMeshHints } from "../../../src/cli/connect/program-search.ts";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
 import { namespace } from "../../support/neurons.ts";
 
 const neuronOf = (name: string) => new Neuron(name, namespace, jsonCodec());
 const [Tick, Order] = [neuronOf("Tick"), neuronOf("Order")];
+const onLoopback = { ganglia: [], urls: ["mesh://?interface=127.0.0.1"], args: ["ls"] };
 const Stock = new Question(neuronOf("Stock"), neuronOf("Level"));
 
 test("the commands work over a mesh, and the probe finds it", async () => {
@@ -47,10 +48,8 @@ test("the commands work over a mesh, and the probe finds it", async () => {
   await run("record", Tick.name, "--count", "2", "-o", file);
   expect((await new TestShell().run("play", file)).stdout).toContain('"value":7');
   await expect
-    .poll(() => meshHints({ args: ["ls"] }))
-    .toContain(
-      `a mesh runs on this machine; use: npx plexo ls --via "mesh://${name}?interface=127.0.0.1"`,
-    );
+    .poll(() => otherMeshHints(onLoopback))
+    .toContain(`a mesh runs on this machine; use: npx plexo ls --via mesh://${name}`);
 });
 
 test.each([true, "tank"] as const)(
@@ -105,7 +104,7 @@ test("why names another mesh if the sender is missing, but not its own", async (
   }
   const { stdout } = await new TestShell().run("why", Tick.name, "--via", urlOf(own));
   expect(stdout).toContain(`--via mesh://${other}`);
-  expect(stdout).toMatch(/another name.*start the sender/s);
+  expect(stdout).toMatch(/a mesh runs on this machine.*start the sender/s);
   expect(stdout).not.toContain(`--via mesh://${own}`);
 });
 
@@ -114,7 +113,7 @@ test("the probe stays on its interface, and leaves the beacon port to members", 
   const send = vi.spyOn(Socket.prototype, "send");
   const setInterface = vi.spyOn(Socket.prototype, "setMulticastInterface");
   onTestFinished(() => void vi.restoreAllMocks());
-  await meshHints({});
+  await otherMeshHints(onLoopback);
   expect(bind.mock.calls).toEqual([[{ address: "127.0.0.1", exclusive: true }]]);
   expect(setInterface.mock.calls).toEqual([["127.0.0.1"]]);
   expect(send.mock.calls.map(([, , host]) => host)).toEqual(["239.254.55.99", "239.254.55.99"]);

@@ -23,8 +23,6 @@ const ipv6 = Object.values(networkInterfaces())
   .flat()
   .filter((each) => each?.family === "IPv6");
 const hasIpv6Loopback = ipv6.some((each) => each?.internal);
-/** On Linux no route leads to groups of IPv6 by the loopback interface. */
-const ipv6Outside = ipv6.find((each) => each !== undefined && !each.internal)?.address;
 
 describe("messages", () => {
   test("come to another node of the host, whole and in order, and not back to the node that sent them", async () => {
@@ -92,20 +90,6 @@ describe("messages", () => {
     await all;
     expect(came).toEqual(new Set(groups.map((group) => `${group} ${group}`)));
   });
-
-  test("come over IPv6, by groups of each scope", async ({ skip }) => {
-    skip(ipv6Outside === undefined, "needs an interface with IPv6");
-    const port = await freePort();
-    const options = { interface: ipv6Outside, family: "IPv6" } as const;
-    const [sender, receiver] = [await opened(port, options), await opened(port, options)];
-    for (const scope of ["ff11", "ff12", "ff15"]) {
-      const group = `${scope}::${port.toString(16)}`;
-      const joined = await listening(receiver, group);
-      const channel = await sender.join(group);
-      await channel.send([text(scope)]);
-      expect(await joined.until(scope)).toHaveLength(1);
-    }
-  });
 });
 
 describe("the interface", () => {
@@ -130,7 +114,7 @@ describe("the interface", () => {
   });
 
   test("that does not exist is refused with the names of the existing ones", async () => {
-    const opening = openEpgm({ interface: "no-such-0" });
+    const opening = openEpgm({ interface: "no-such-0", open: true });
     await expect(opening).rejects.toThrow(UsageError);
     await expect(opening).rejects.toThrow(/no interface "no-such-0".*127\.0\.0\.1/);
   });

@@ -193,7 +193,7 @@ test("PLEXO_KEY names the key, and a missing file is an error", async () => {
 test.runIf(process.platform === "linux")(
   "a seed is judged by the address that the system reads, also in octal",
   async () => {
-    const options = { ...ownMesh(), discovery: false };
+    const options = { ...ownMesh(), open: true, discovery: false };
     const { got, seed } = await reader(options);
     const { mesh } = await open({ ...options, peers: [{ ...seed, host: "0177.0.0.1" }] });
     await mesh.transmit(Text, "hello");

@@ -56,7 +56,7 @@ describe("options", () => {
 describe("a node that cannot open", () => {
   test.each([
     [
-      { interface: "no-such" },
+      { interface: "no-such", open: true },
       UsageError,
       /no interface "no-such" with an IPv4 address; there are/,
     ],
@@ -76,7 +76,7 @@ describe("a node that cannot open", () => {
   });
 
   test("causes an incident if nobody waits for it", async () => {
-    const node = (await MulticastNodes.create()).make({ interface: "no-such" });
+    const node = (await MulticastNodes.create()).make({ interface: "no-such", open: true });
     const incidents = incidentsAt(node);
     await until("it is told", () => incidents.length > 0);
     expect(incidents[0]).toMatchObject({ kind: "connection-failed", ganglion: node.name });
@@ -99,7 +99,7 @@ describe("a node that cannot open", () => {
 
 describe("flush", () => {
   test("rejects with the reason if the node cannot open, so that waiting messages will never be sent", async () => {
-    const node = (await MulticastNodes.create()).make({ interface: "no-such" });
+    const node = (await MulticastNodes.create()).make({ interface: "no-such", open: true });
     void node.transmit(Count, 1);
     await expect(node.flush()).rejects.toThrow(/no-such/);
     await expect(node.opened).rejects.toThrow(/no-such/);
@@ -491,7 +491,7 @@ describe("openGanglion", () => {
   test.each([
     ["multicast://239.0.0.0", {}, /239\.0\.0\.0 is not a network with a prefix/],
     ["multicast://10.0.0.0/8", {}, /"10\.0\.0\.0\/8" is not a multicast network/],
-    ["multicast://?interface=no-such", {}, /no interface "no-such"/],
+    ["multicast://?open&interface=no-such", {}, /no interface "no-such"/],
     ["multicast://", { bitsPerSecnd: 1 }, /bitsPerSecnd.*bitsPerSecond/],
     ["multicast://", { port: 1 }, /port/],
   ])("%s with %j is refused", async (url, given, message) => {

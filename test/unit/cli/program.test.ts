@@ -21,7 +21,7 @@ describe("plexo, called wrongly,", () => {
     [["echo", "a.>.json", "--via", "pair://h:1"], /part ">" of pattern "a\.>\.json" has ">" in it/],
     [
       ["echo", "a.B.json", "--via", "h:1"],
-      /"h:1" is not the URL of a ganglion: it must begin with one of multicast:/,
+      /"h:1" is not the URL of a ganglion: it must begin with one of mesh:/,
     ],
     [["echo", "a.B.json", "--via", "pair://h:99999"], /its port is 99999; .* from 0 to 65535$/],
     [["echo", "a.B.json", "--via", "pair://h:0"], /invalid port 0 for a connection to h/],
@@ -38,7 +38,7 @@ describe("plexo, called wrongly,", () => {
     [["completion", "tcsh"], /value 'tcsh' is invalid .* Allowed choices are bash, zsh, fish;/],
     [["send", "a.B.json", "--wait", "-1s"], /'--wait <duration>' argument '-1s' is invalid/],
     [
-      ["send", "a.B.json", "--via", "multicast://?interface=no-such"],
+      ["send", "a.B.json", "--via", "multicast://?open&interface=no-such"],
       /no interface "no-such" with an IPv4 address; there are: lo/,
     ],
     [["send", "a.*.json", "--via", "pair://h:1"], /a\.\*\.json is a pattern/],

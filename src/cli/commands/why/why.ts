@@ -93,7 +93,7 @@ async function find(
         : [];
     const localProblems = [...own, ...peers, ...machine];
     if (isAlone) {
-      const elsewhere = (hints.length > 0 ? hints : boundaries).map(asElsewhere);
+      const elsewhere = [...hints, ...boundaries].map(asElsewhere);
       return [...(localProblems.length > 0 ? localProblems : known), ...elsewhere];
     }
     // A program that seems to be missing may only be cut off by a local problem.

@@ -5,7 +5,7 @@ import { pretendInterfaces } from "../../../support/host-interfaces.ts";
 
 test("a ganglion is named after the interface that it waits for", async () => {
   pretendInterfaces({ lo: "127.0.0.1/8", eth7: "" });
-  const ganglion = new MulticastGanglion({ interface: "eth7", port: 25_561 });
+  const ganglion = new MulticastGanglion({ interface: "eth7", open: true, port: 25_561 });
   onTestFinished(() => ganglion.close());
   const incident = await new Promise((resolve) => ganglion.on("incident", resolve));
   expect(incident).toMatchObject({ ganglion: expect.stringMatching(/\?interface=eth7$/) });
