@@ -20,11 +20,17 @@ function lastError(why: string | undefined): string {
   return why === undefined ? "" : `; the last error: ${why}`;
 }
 
-/**
- * @param own This member, as its peers would name it.
- * @param confinement Why it stays on its machine, if its user has not chosen that.
- */
-export function incidentOf(problem: MeshProblem, own: string, confinement?: string): Incident {
+/** The member that has the problem. */
+interface Member {
+  /** As its peers would name it. */
+  readonly name: string;
+  /** True if it reaches other machines without a key. */
+  readonly isOpen: boolean;
+  /** Why it stays on its machine, if its user has not chosen that. */
+  readonly confinement: string | undefined;
+}
+
+export function incidentOf(problem: MeshProblem, { name, isOpen, confinement }: Member): Incident {
   const failure = (message: string): Incident => {
     return {
       kind: "connection-failed",
@@ -43,8 +49,10 @@ export function incidentOf(problem: MeshProblem, own: string, confinement?: stri
     case "unreachable": {
       const at = problem.at.map(formatAddress).join(" or ");
       const other = `${problem.id}${at && ` at ${at}`}`;
-      const remedy = `one of them must accept connections from the other on ${tcpPorts}`;
-      const message = `the mesh members ${own} and ${other} cannot reach each other, so they exchange nothing; ${remedy}${lastError(problem.why)}`;
+      const needs = isOpen ? "both need ?open, and one" : "one";
+      const remedy =
+        confinement ?? `${needs} of them must accept connections from the other on ${tcpPorts}`;
+      const message = `the mesh members ${name} and ${other} cannot reach each other, so they exchange nothing; ${remedy}${lastError(problem.why)}`;
       return { ...failure(message), remote: at || problem.id };
     }
     case "refused": {

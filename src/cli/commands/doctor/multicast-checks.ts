@@ -59,7 +59,7 @@ export function examineInterface(
   const details = { interface: networkInterface, others };
   if (isNamed || !networkInterface.internal) {
     const besides = others.length === 0 ? "" : `, not ${listed(others.map(nameOf))}`;
-    const text = `Multicast uses ${nameOf(networkInterface)}${besides}`;
+    const text = `Multicast to other machines uses ${nameOf(networkInterface)}${besides}`;
     if (isNamed || others.length === 0) return [{ check, state: "ok", text, details }];
     const urls = new Set(others.map((each) => `multicast://?interface=${argumentOf(each)}`));
     const evidence =
