@@ -8,8 +8,8 @@ const brewery = "dev.brewery";
 const reading = z.object({ tank: z.string(), celsius: z.number() });
 const Temperature = new Neuron("Temperature", brewery, jsonCodec(reading));
 
-// Reaches every program on this machine; "multicast://" reaches the whole local network.
-const url = process.argv[2] ?? "multicast://?interface=127.0.0.1";
+// Reaches every program on this machine; with PLEXO_KEY or "mesh://?open", the local network.
+const url = process.argv[2] ?? "mesh://";
 
 await using office = await Plexus.open(url);
 office.react(Temperature, ({ tank, celsius }) => console.log(`tank ${tank} has ${celsius} °C`));

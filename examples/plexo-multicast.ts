@@ -12,8 +12,8 @@ import { Foo, Foos } from "./foo-bar.ts";
 const Farewell = new Neuron("Farewell", "dev.plexo.examples", stringCodec);
 
 const node_id = process.argv[2] ?? `node-${process.pid}`;
-// Reaches only this machine; without the parameter `interface`, the whole network.
-const url = process.argv[3] ?? "multicast://239.255.0.0/16:5560?interface=127.0.0.1";
+// Reaches this machine; with PLEXO_KEY or "multicast://?open", the local network.
+const url = process.argv[3] ?? "multicast://";
 
 await using multicast = await openGanglion(url);
 await using plexus = new Plexus({ ganglia: [multicast] });

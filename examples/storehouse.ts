@@ -2,7 +2,7 @@
 import { AnswerError, Plexus } from "plexo";
 import { Count } from "./stock.ts";
 
-const url = process.argv[2] ?? "multicast://?interface=127.0.0.1";
+const url = process.argv[2] ?? "mesh://";
 const bottles = new Map([
   ["A", 120],
   ["B", 80],

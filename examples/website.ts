@@ -3,7 +3,7 @@ import Fastify from "fastify";
 import { NoAnswerError, Plexus } from "plexo";
 import { Count } from "./stock.ts";
 
-const [port = "8080", url = "multicast://?interface=127.0.0.1"] = process.argv.slice(2);
+const [port = "8080", url = "mesh://"] = process.argv.slice(2);
 const plexus = await Plexus.open(url);
 const server = Fastify();
 

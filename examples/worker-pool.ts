@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { Plexus } from "plexo";
 import { Fill } from "./orders.ts";
 
-const url = process.argv[2] ?? "multicast://?interface=127.0.0.1";
+const url = process.argv[2] ?? "mesh://";
 const program = fileURLToPath(new URL("worker.js", import.meta.url));
 /** Windows has no signals: `kill` would end a worker at once. */
 const isWindows = process.platform === "win32";

@@ -3,7 +3,7 @@ import { setTimeout } from "node:timers/promises";
 import { Plexus } from "plexo";
 import { Fill } from "./orders.ts";
 
-const url = process.argv[2] ?? "multicast://?interface=127.0.0.1";
+const url = process.argv[2] ?? "mesh://";
 const plexus = await Plexus.open(url);
 
 // `close` finishes the running orders, and hands the waiting ones back to their requesters.

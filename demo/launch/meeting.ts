@@ -1,6 +1,6 @@
 /** Meeting: how the programs of the demo reach each other. */
 
-/** Multicast on this machine: needs neither a network nor any addresses. */
+/** Multicast on this machine. Both URLs name the interface, to stay here even if PLEXO_KEY is set. */
 export const usualVia = "multicast://?interface=127.0.0.1";
 /** A mesh reports a lost peer at once, so the gaps in the plots of the brewery are exact. */
 export const breweryVia = "mesh://brewery?interface=127.0.0.1";

@@ -7,7 +7,7 @@ import * as z from "zod";
 const reading = z.object({ sequence: z.number(), celsius: z.number() });
 const Reading = new Neuron("Reading", "dev.brewery", jsonCodec(reading));
 
-const url = process.env["PLEXO_VIA"] ?? "mesh://?interface=127.0.0.1";
+const url = process.env["PLEXO_VIA"] ?? "mesh://";
 const plexus = await Plexus.open(url);
 plexus.react(Reading, ({ sequence, celsius }) => console.log(`reading ${sequence}: ${celsius} °C`));
 

@@ -5,4 +5,4 @@ import * as z from "zod";
 
 const reading = jsonCodec(z.object({ tank: z.string(), celsius: z.number() }));
 export const Temperature = new Neuron("Temperature", "dev.brewery", reading);
-export const url = process.argv[2] ?? "mesh://?interface=127.0.0.1";
+export const url = process.argv[2] ?? "mesh://";

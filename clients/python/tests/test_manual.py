@@ -38,6 +38,7 @@ cooler, pump, read_celsius = Output("cooler"), Output("pump"), itertools.count(2
 def test_a_snippet_prints_what_it_says(server, program):
     module = MODULE.replace("ws://127.0.0.1:5590", server.url)
     (server.folder / "brewery.py").write_text(module, encoding="utf-8")
+    program = program.replace("mesh://", f"mesh://test-{server.port}?interface=127.0.0.1")
     output = subprocess.check_output([sys.executable, "-c", program], cwd=server.folder, text=True)
     assert output.splitlines() == re.findall(r"# prints: (.*)", program)
 
@@ -54,7 +55,7 @@ async def test_the_readme_reaches_the_quickstart_subscriber(server):
         # This publisher waits until the subscriber is running.
         await (await start("node", quickstart / "publisher.mjs", url)).wait()
         await subscriber.stdout.readline()
-        program = program.replace("mesh://?interface=127.0.0.1", url)
+        program = program.replace("mesh://", url)
         assert await (await start(sys.executable, "-c", program)).wait() == 0
         line = await asyncio.wait_for(subscriber.stdout.readline(), 30)
         assert line.decode() == "tank B has 9.5 °C\n"

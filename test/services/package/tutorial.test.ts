@@ -18,6 +18,7 @@ import { setUpNamespaces } from "../interop/epgm/namespaces.ts";
 import { EmptyProject } from "./empty-project.ts";
 
 const patiently = { timeout: 90_000 };
+const plexoMain = "node_modules/plexo/dist/cli/main.js";
 
 /** A code block, and the prose since the previous one. The last step has only prose. */
 interface Step {
@@ -54,16 +55,23 @@ function comparable(output: string): string {
 /** `ls` and `why` print JSON into a pipe, and the page shows what they print on a terminal. */
 const asOnTerminal = ["--import", "data:text/javascript,process.stdout.isTTY=true"];
 
+/** Where a block of commands runs. Without a host, it runs on this machine. */
+interface Terminal {
+  readonly host?: Host;
+  readonly variables: Record<string, string>;
+}
+
 class Program {
   readonly exitCode: Promise<unknown>;
   readonly #child: ChildProcess;
   /** Standard output and standard error. */
   output = "";
 
-  constructor(args: readonly string[], folder: string, host: Host | undefined) {
+  constructor(args: readonly string[], folder: string, { host, variables }: Terminal) {
     const command = [process.execPath, ...args] as const;
     const [file, ...rest] = host?.command(command) ?? command;
-    const child = spawn(file, rest, { cwd: folder, env: { ...process.env, PLEXO_VIA: undefined } });
+    const env = { ...process.env, PLEXO_VIA: undefined, PLEXO_KEY: undefined, ...variables };
+    const child = spawn(file, rest, { cwd: folder, env });
     for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding("utf8").on("data", (text: string) => {
         this.output += text;
@@ -84,16 +92,21 @@ class Program {
 class Reader {
   readonly #project: EmptyProject;
   readonly #hosts: readonly Host[];
+  readonly #variables: Readonly<Record<string, string>>;
   /** The latest run of each of the reader's programs, unless the page has stopped it. */
   readonly #programs = new Map<string, Program>();
   /** Returns the output of the latest command. */
   #latestOutput: () => string | Promise<string> = () => "";
   checkedOutputs = 0;
 
-  /** @param hosts The first and the second machine. Without them, programs run on this one. */
-  constructor(project: EmptyProject, hosts: readonly Host[] = []) {
+  /**
+   * @param hosts The first and the second machine. Without them, programs run on this one.
+   * @param variables The variables with which each terminal starts.
+   */
+  constructor(project: EmptyProject, hosts: readonly Host[], variables = {}) {
     this.#project = project;
     this.#hosts = hosts;
+    this.#variables = variables;
   }
 
   async follow(steps: readonly Step[]): Promise<void> {
@@ -101,9 +114,10 @@ class Reader {
       for (const [sentence] of step.prose.matchAll(/Stop .* with Ctrl-C/g)) {
         for (const file of filesIn(sentence)) await this.#stop(file);
       }
-      if (step.language === "sh") {
+      if (["sh", "bash"].includes(step.language)) {
         const host = this.#hosts[step.prose.includes("On the second machine") ? 1 : 0];
-        for (const line of step.code.trim().split("\n")) await this.#run(line, host);
+        const terminal = { host, variables: { ...this.#variables } };
+        for (const line of step.code.trim().split("\n")) await this.#run(line, terminal);
       } else if (step.language === "text") await this.#expectOutput(step);
       else if (step.language !== "") await this.#write(step);
     }
@@ -115,7 +129,8 @@ class Reader {
   async prepare(steps: readonly Step[]): Promise<void> {
     for (const step of steps) {
       if (["ts", "json"].includes(step.language)) await this.#write(step);
-      for (const line of step.code.match(/^npm .*/gm) ?? []) await this.#run(line, undefined);
+      for (const line of step.code.match(/^npm .*/gm) ?? [])
+        await this.#run(line, { variables: {} });
     }
   }
 
@@ -125,23 +140,25 @@ class Reader {
     await this.#project.write(file, step.code);
   }
 
-  async #run(line: string, host: Host | undefined): Promise<void> {
+  async #run(line: string, terminal: Terminal): Promise<void> {
     const [command, name = "", ...args] = line.split(" ").map((word) => word.replaceAll('"', ""));
     const start = (...words: readonly string[]): Program =>
-      new Program([...words, ...args], this.#project.folder, host);
+      new Program([...words, ...args], this.#project.folder, terminal);
+    const plexo = this.#project.path(plexoMain);
     if (command === "node") {
       const previous = this.#programs.get(name);
       if (previous !== undefined) await expectSuccess(previous);
       const program = start(name);
       this.#programs.set(name, program);
       this.#latestOutput = () => program.output;
-    } else if (line.startsWith("npx plexo ")) {
+    } else if (command === "export") {
+      const [variable = "", value = ""] = name.split("=");
+      terminal.variables[variable] = value;
+    } else if (line.startsWith("npx plexo keygen ")) await expectSuccess(start(plexo));
+    else if (line.startsWith("npx plexo ")) {
       // The commands observe for a limited time, in which a busy machine may not run every program.
       this.#latestOutput = async () => {
-        const program = start(
-          ...asOnTerminal,
-          this.#project.path("node_modules/plexo/dist/cli/main.js"),
-        );
+        const program = start(...asOnTerminal, plexo);
         await program.exitCode;
         return program.output;
       };
@@ -188,8 +205,8 @@ async function expectSuccess(program: Program): Promise<void> {
   if (code !== 0) throw new Error(`exit code ${String(code)}: ${program.output}`);
 }
 
-const [oneMachine = "", twoMachines = ""] = readFileSync("docs/tutorial.md", "utf8").split(
-  // The web page needs a browser, which this test does not have.
+// The web page between these two parts needs a browser, which this test does not have.
+const [oneMachine = "", , twoMachines = ""] = readFileSync("docs/tutorial.md", "utf8").split(
   /^## \d+\. Add a (?:second machine|web page)$/m,
 );
 
@@ -203,28 +220,32 @@ afterAll(() => project?.[Symbol.asyncDispose]());
 test("the tutorial works on one machine", { timeout: 600_000 }, async () => {
   // Other tests use the same topics on this machine, so this one gets a mesh of its own.
   const url = `mesh://test-${await freePort()}?interface=127.0.0.1`;
-  const reader = new Reader(project);
-  await reader.follow(stepsOf(oneMachine.replaceAll("mesh://?interface=127.0.0.1", url)));
+  const reader = new Reader(project, [], { PLEXO_VIA: url });
+  await reader.follow(stepsOf(oneMachine.replaceAll("mesh://", url)));
   expect(reader.checkedOutputs).toBeGreaterThanOrEqual(13);
 
   // The page has stopped the cooler.
-  const unanswered = new Program(["set.js", "A", "9"], project.folder, undefined);
+  const unanswered = new Program(["set.js", "A", "9"], project.folder, { variables: {} });
   expect(await unanswered.exitCode).toBe(1);
   expect(unanswered.output).toContain("NoAnswerError");
 });
 
-test("the tutorial's new URL reaches a second machine", async (context) => {
+test("the tutorial's key reaches a second machine, and keeps a third one out", async (context) => {
   try {
     await setUpNamespaces();
   } catch (error) {
     if (!(error instanceof MissingPeer) || peersArePromised()) throw error;
     context.skip(error.message);
   }
-  const lan = await Lan.open({ near: ["first", "second"] });
+  const lan = await Lan.open({ near: ["first", "second", "third"] });
   onTestFinished(() => lan[Symbol.asyncDispose]());
   for (const host of lan.hosts) await host.ip("route", "add", "default", "dev", "eth0");
   const reader = new Reader(project, lan.hosts);
   await reader.prepare(stepsOf(oneMachine));
+  const echo = [plexoMain, "echo", "dev.>", "--via", "mesh://?open"];
+  const third = new Program(echo, project.folder, { host: lan.host("third"), variables: {} });
   await reader.follow(stepsOf(twoMachines));
   expect(reader.checkedOutputs).toBeGreaterThanOrEqual(2);
+  await expect.poll(() => third.output, patiently).toContain("so they exchange nothing");
+  expect(third.output).not.toContain("celsius");
 });
