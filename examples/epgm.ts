@@ -7,9 +7,9 @@ import { openEpgm } from "plexo/epgm";
 const port = Number(process.argv[2] ?? 5560);
 const group = "239.255.76.1";
 
-// Usually these are two programs on two hosts. Here both run on one, over its loopback interface.
-const cellar = await openEpgm({ interface: "127.0.0.1", port });
-const office = await openEpgm({ interface: "127.0.0.1", port });
+// Both nodes stay on this machine. On two hosts, each needs `groupKey` or `open: true`.
+const cellar = await openEpgm({ port });
+const office = await openEpgm({ port });
 
 await office.join(group, {
   message: ([topic, body]) => console.log(`${text(topic)}: ${text(body)}`),
