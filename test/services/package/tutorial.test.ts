@@ -125,13 +125,14 @@ class Reader {
     for (const program of this.#programs.values()) await expectSuccess(program);
   }
 
-  /** Writes the files and installs the packages of these steps, but starts nothing. */
+  /** Writes the files of these steps, installs their packages and compiles, but starts nothing. */
   async prepare(steps: readonly Step[]): Promise<void> {
     for (const step of steps) {
       if (["ts", "json"].includes(step.language)) await this.#write(step);
       for (const line of step.code.match(/^npm .*/gm) ?? [])
         await this.#run(line, { variables: {} });
     }
+    await this.#run("npx tsc", { variables: {} });
   }
 
   async #write(step: Step): Promise<void> {
