@@ -70,9 +70,9 @@ export function jsonCodec<T extends Jsonable<T>>(schema: undefined, options: Jso
  * Creates a codec that validates with a Standard Schema (zod, valibot, arktype …). `T` is the
  * schema's output.
  *
- * The value is sent as you gave it, except that each `z.codec` encodes its part. The receiver's
- * schema then applies its defaults and removes unknown keys. A value that a transform would change
- * is refused. Validation must be synchronous. A schema that returns a promise causes a `CodecError`
+ * The declared members are sent as you gave them, except that each `z.codec` encodes its part. The
+ * receiver's schema then applies its defaults. A value that a transform would change is refused.
+ * Validation must be synchronous. A schema that returns a promise causes a `CodecError`
  * at its first use. With `z.void()`, a message has no value, and is sent as `null`.
  */
 export function jsonCodec<Schema extends StandardSchemaV1>(

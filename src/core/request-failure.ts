@@ -1,8 +1,11 @@
 /** How a handler's failure reaches its requester, with a plexus or a client on either side. */
 
 import type { Failure } from "../protocol/requests/call-frame.ts";
+import { encoding } from "../util/encoding-context.ts";
 import { AnswerError, CodecError } from "../util/errors.ts";
 import { because, reasonOf } from "../util/text/failure-reason.ts";
+import type { Reporter } from "./class-values.ts";
+import { reportOmitted } from "./omitted-members.ts";
 import type { Question } from "./question.ts";
 
 const unreadableStatus = 400;
@@ -16,6 +19,7 @@ export function failureOf(
   question: Question,
   cause: unknown,
   report: (cause: unknown) => void,
+  reporter: Reporter,
 ): Failure {
   if (!(cause instanceof AnswerError)) {
     report(cause);
@@ -36,7 +40,10 @@ export function failureOf(
   const failure = { name, message, status, data: noData };
   if (cause.data === undefined || (isSecret && question.failure?.isSecret !== true)) return failure;
   try {
-    return { ...failure, data: encodeData(question, cause.data) };
+    encoding.undeclared = undefined;
+    const data = encodeData(question, cause.data);
+    reportOmitted(question, question.asked.name, reporter);
+    return { ...failure, data };
   } catch (error) {
     const what = `the data of the AnswerError "${cause.message}" does not fit the failure codec, and was not sent`;
     const reported = new CodecError(because(what, error), { cause: error });

@@ -10,7 +10,7 @@ export type Path = readonly (string | number)[];
 export const encoding: {
   /** Set by the caller: the value is raw data, which the schema has yet to convert. */
   isInput: boolean;
-  /** Set by the codec: the members that it has encoded, although its schema lacks them. */
+  /** Set by the codec: the undeclared members that it has omitted, unless the user expects that. */
   undeclared: readonly Path[] | undefined;
   /** Set by the codec: the schema turns the value into another one at the receiver. */
   isConverted: boolean;

@@ -1,14 +1,20 @@
 /**
- * Finds the members of a value that a JSON Schema does not name. It serves the validators whose
- * output does not show them: ajv and arktype return their input.
+ * Finds the members of a value that a JSON Schema does not name. It serves senders that do not
+ * validate, and validators whose output does not show them: ajv and arktype return their input.
  */
 
 import { isMembers } from "../../util/collections/is-same.ts";
 import { isSameList } from "../../util/collections/same-list.ts";
 import type { Path } from "../../util/encoding-context.ts";
-import { lookUp } from "../json-schema/subschema.ts";
+import { lookUp, memberOf } from "../json-schema/subschema.ts";
 
 type Part = Readonly<Record<string, unknown>>;
+
+/** A member whose value selects among the alternatives of a union. */
+interface Tag {
+  readonly name: string;
+  readonly value: unknown;
+}
 
 /** What the subschemas for one position in a value declare together. */
 export class DeclaredMembers {
@@ -17,27 +23,48 @@ export class DeclaredMembers {
   readonly #known: DeclaredMembers[];
   readonly #given: readonly unknown[];
   readonly #parts = new Set<Part>();
-  readonly #names: Set<unknown>;
+  readonly #names: Set<string>;
   readonly #children = new Map<string | undefined, DeclaredMembers>();
   /** The declared names in the order of the last value. Comparing costs less than a look-up. */
   readonly #lastNames: string[] = [];
-  /** True if any name is declared, as in a map, or if the schema cannot tell. */
-  #isOpen = false;
+  /** True if any name is declared, as in a map. */
+  readonly #isOpen: boolean;
+  /** True if any member is declared at any depth, or if the schema cannot tell. */
+  #takesAnything = false;
+  readonly #tag: Tag | undefined;
+  /** The member in which the alternatives have different constants, if there is one. */
+  readonly #tagName: string | undefined;
+  /** By the value of that member. */
+  readonly #variants = new Map<unknown, DeclaredMembers>();
 
-  constructor(root: object, parts: unknown[] = [root], known: DeclaredMembers[] = []) {
+  /** @param tag Excludes the alternatives that have another constant. */
+  constructor(root: object, parts: unknown[] = [root], known: DeclaredMembers[] = [], tag?: Tag) {
+    this.#tag = tag;
     this.#root = root;
     this.#known = known;
     this.#given = parts;
     known.push(this);
     for (const part of parts) this.#add(part, parts.length > 1);
     const properties = this.#all("properties");
-    this.#names = new Set([...properties.flatMap(Object.keys), ...this.#all("required").flat()]);
-    this.#isOpen ||= properties.length === 0 || this.#others().length > 0;
+    const required = this.#all("required").flat().map(String);
+    this.#names = new Set([...properties.flatMap(Object.keys), ...required]);
+    this.#isOpen = properties.length === 0 || this.#others().length > 0;
+    if (tag !== undefined) return;
+    const constantsOf = (name: string): Set<unknown> =>
+      new Set([...this.#parts].flatMap((part) => constantsIn(part, name) ?? []));
+    const isTag = (name: string): boolean =>
+      [...this.#parts].filter((part) => constantsIn(part, name)).length > 1 &&
+      constantsOf(name).size > 1;
+    const name = [...this.#names].find(isTag);
+    if (name === undefined) return;
+    this.#tagName = name;
+    for (const value of constantsOf(name))
+      this.#variants.set(value, new DeclaredMembers(root, parts, known, { name, value }));
   }
 
   /** Returns undefined if `value` has only declared members. */
   undeclaredIn(value: unknown): Path[] | undefined {
-    if (!isMembers(value) || this.#parts.size === 0) return undefined;
+    if (!isMembers(value) || this.#takesAnything || this.#parts.size === 0) return undefined;
     let found: Path[] | undefined;
     if (Array.isArray(value)) {
       const elements = this.#childAt(undefined);
@@ -47,6 +74,8 @@ export class DeclaredMembers {
       }
       return found;
     }
+    const variant = this.#tagName && this.#variants.get(value[this.#tagName]);
+    if (variant) return variant.undeclaredIn(value);
     const lastNames = this.#lastNames;
     let index = 0;
     for (const key in value) {
@@ -58,6 +87,13 @@ export class DeclaredMembers {
       } else if (member !== undefined && Object.hasOwn(value, key)) (found ??= []).push([key]);
     }
     return found;
+  }
+
+  /** The names that are declared for the object at `path`. */
+  namesAt([key, ...rest]: Path): Iterable<string> {
+    if (key === undefined) return this.#names;
+    const isNamed = typeof key === "string" && this.#names.has(key);
+    return this.#childAt(isNamed ? key : undefined).namesAt(rest);
   }
 
   #isNamed(key: string, index: number): boolean {
@@ -75,7 +111,10 @@ export class DeclaredMembers {
     const parts =
       name === undefined
         ? [...this.#all("items", "prefixItems", "additionalItems").flat(), ...this.#others()]
-        : this.#all("properties").flatMap((properties) => properties[name] ?? []);
+        : [...this.#parts].flatMap(
+            // Another alternative of a union may take the member as part of a map.
+            (part) => memberOf(part["properties"], name) ?? (part["additionalProperties"] || []),
+          );
     const child =
       this.#known.find((each) => isSameList(each.#given, parts)) ??
       new DeclaredMembers(this.#root, parts, this.#known);
@@ -85,10 +124,12 @@ export class DeclaredMembers {
 
   #add(part: unknown, isAlternative: boolean): void {
     if (!isMembers(part)) {
-      this.#isOpen ||= part !== false;
+      this.#takesAnything ||= part !== false;
       return;
     }
     if (this.#parts.has(part)) return;
+    const tag = this.#tag;
+    if (tag && isAlternative && constantsIn(part, tag.name)?.includes(tag.value) === false) return;
     this.#parts.add(part);
     const { $ref, $dynamicRef, anyOf, oneOf, allOf, type, properties } = part;
     const reference = $ref ?? $dynamicRef;
@@ -100,7 +141,8 @@ export class DeclaredMembers {
     // An alternative that takes any object.
     const names = properties ?? reference ?? anyOf ?? oneOf ?? allOf ?? part["required"];
     const takesObjects = type === "object" || Object.keys(part).length === 0;
-    this.#isOpen ||= isAlternative && takesObjects && names === undefined;
+    const isMap = isMembers(part["additionalProperties"] ?? part["patternProperties"]);
+    this.#takesAnything ||= isAlternative && takesObjects && names === undefined && !isMap;
   }
 
   #others(): unknown[] {
@@ -114,6 +156,14 @@ export class DeclaredMembers {
     const all = [...this.#parts].flatMap((part) => keywords.map((keyword) => part[keyword]));
     return all.filter(Boolean) as Part[];
   }
+}
+
+/** The values that a subschema allows for a member; undefined if it does not list them. */
+function constantsIn(part: Part, name: string): unknown[] | undefined {
+  const member = memberOf(part["properties"], name);
+  if (!isMembers(member)) return undefined;
+  const constants = "const" in member ? [member["const"]] : member["enum"];
+  return Array.isArray(constants) ? constants : undefined;
 }
 
 function addUnder(key: string | number, paths: readonly Path[], found: Path[] = []): Path[] {

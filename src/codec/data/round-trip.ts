@@ -87,24 +87,34 @@ export function withPart(value: unknown, [key, ...rest]: Path, part: unknown): u
   return Object.assign(copy, { [key]: withPart(partAt(value, [key]), rest, part) });
 }
 
-/** Returns `value` without the members at `paths`. Copies only the objects that it changes. */
-export function without(value: unknown, paths: readonly Path[]): unknown {
-  const copies = new Set<unknown>();
-  const holder: Record<string | number, unknown> = { root: value };
-  for (const path of paths) {
-    let parent = holder;
-    let key: string | number = "root";
-    for (const next of path) {
-      const part = parent[key];
-      if (!copies.has(part))
-        parent[key] = Array.isArray(part) ? part.slice() : { ...(part as object) };
-      parent = parent[key] as typeof holder;
-      copies.add(parent);
-      key = next;
+/**
+ * Returns `value` without the members at `paths`. Copies only the objects that it changes.
+ * @param copying Called with each of those objects, except arrays.
+ */
+export function without(
+  value: unknown,
+  paths: readonly Path[],
+  copying?: (original: object, path: Path) => void,
+): unknown {
+  const copyOf = (part: Members, own: readonly Path[], path: Path): unknown => {
+    const byKey = new Map<string | number | undefined, Path[]>();
+    for (const each of own) {
+      const key = each[path.length];
+      if (byKey.get(key)?.push(each) === undefined) byKey.set(key, [each]);
     }
-    delete parent[key];
-  }
-  return holder["root"];
+    const memberAt = (key: string | number): unknown => {
+      const inner = byKey.get(key);
+      if (inner === undefined) return part[key];
+      if (inner[0]?.length === path.length + 1) return undefined;
+      return copyOf(part[key] as Members, inner, [...path, key]);
+    };
+    if (Array.isArray(part)) return Array.from(part, (_, index) => memberAt(index));
+    copying?.(part, path);
+    // Deleting from a copy would make it a hash table, which is much slower to validate and write.
+    const entries = Object.keys(part).map((key) => [key, memberAt(key)]);
+    return Object.fromEntries(entries.filter(([, member]) => member !== undefined));
+  };
+  return paths.length === 0 ? value : copyOf(value as Members, paths, []);
 }
 
 /** Removes what `trim`, `toLowerCase` and `normalize` change. */

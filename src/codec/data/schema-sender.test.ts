@@ -1,3 +1,4 @@
+import { toStandardJsonSchema } from "@valibot/to-json-schema";
 import { type } from "arktype";
 import * as v from "valibot";
 import { describe, expect, test } from "vitest";
@@ -162,6 +163,14 @@ describe("undeclared members", () => {
     properties: { crew: { type: "array", items: { $ref: "#/definitions/crew%2Fperson" } } },
     definitions: { "crew/person": person },
   };
+  const returningInput = {
+    "~standard": {
+      version: 1,
+      vendor: "other",
+      validate: (value) => ({ value }),
+      jsonSchema: { input: () => document },
+    },
+  };
   const zodOf = (more) => z.object({ crew: z.array(z.object({ name: z.string(), ...more })) });
 
   async function incidentsOf(codec, value, isDirect = false) {
@@ -183,15 +192,30 @@ describe("undeclared members", () => {
     ["zod with a codec", jsonCodec, zodOf({ at: time.optional() })],
     ["valibot", jsonCodec, v.object({ crew: v.array(v.object({ name: v.string() })) })],
     ["arktype", jsonCodec, type({ crew: type({ name: "string", "at?": "Date" }).array() })],
+    [
+      "zod/mini",
+      jsonCodec,
+      mini.object({ crew: mini.array(mini.object({ name: mini.string() })) }),
+    ],
+    ["a validator that returns its input", jsonCodec, returningInput],
     ["JSON Schema", jsonSchemaCodec, document],
     ["JSON Schema with a percent-encoded $ref", jsonSchemaCodec, encodedDocument],
   ])("with %s", (_, codecOf, schema) => {
-    test("are sent, and reported once", async () => {
-      expect(sent(codecOf(schema), row())).toEqual(row());
+    test("are omitted, and reported once", async () => {
+      expect(sent(codecOf(schema), row())).toEqual({ crew: [{ name: "Aiko" }] });
       expect(await incidentsOf(codecOf(schema), row())).toEqual(once);
     });
 
-    test("are stripped on request, from a copy", async () => {
+    test.each(["receive", "both"])("are omitted with validate: %s", (validate) => {
+      expect(sent(codecOf(schema, { validate }), row())).toEqual({ crew: [{ name: "Aiko" }] });
+    });
+
+    test("are sent on request, without an incident", async () => {
+      const codec = codecOf(schema, { stripUndeclared: false });
+      expect([sent(codec, row()), await incidentsOf(codec, row())]).toEqual([row(), []]);
+    });
+
+    test("are omitted from a copy, on request without an incident", async () => {
       const [codec, value] = [codecOf(schema, { stripUndeclared: true }), row()];
       expect(sent(codec, value)).toEqual({ crew: [{ name: "Aiko" }] });
       expect([value, await incidentsOf(codec, value)]).toEqual([row(), []]);
@@ -206,17 +230,116 @@ describe("undeclared members", () => {
   test.each([
     jsonCodec(z.looseObject({ a: z.number() })),
     jsonCodec(type({ a: "number", "[string]": "number" })),
+    jsonCodec(z.looseObject({ a: z.number() }), { validate: "none" }),
+    jsonCodec(type({ a: "number", "[string]": "unknown" })),
+    jsonCodec(v.looseObject({ a: v.number() })),
+    jsonCodec(toStandardJsonSchema(v.looseObject({ a: v.number() })), { validate: "receive" }),
+    jsonCodec(toStandardJsonSchema(v.looseObject({ a: v.number() })), { validate: "none" }),
     jsonSchemaCodec({ type: "object" }),
     jsonSchemaCodec({ properties: { a: {} }, additionalProperties: true }),
     jsonSchemaCodec({ allOf: [{ properties: { a: {} } }, { properties: { b: {} } }] }),
     jsonSchemaCodec({ anyOf: [{ properties: { a: {} } }, { type: "object" }] }),
   ])("do not exist in an open schema: %#", async (codec) => {
     expect(await incidentsOf(codec, { a: 1, b: 2 })).toEqual([]);
+    expect(sent(codec, { a: 1, b: 2 })).toEqual({ a: 1, b: 2 });
   });
 
-  test("stripping needs validation, and refuses a cycle", () => {
+  test.each([{ type: "object" }, { type: "object", additionalProperties: { type: "object" } }])(
+    "do not exist at any depth if an alternative takes them: %j",
+    (open) => {
+      const codec = jsonSchemaCodec({ anyOf: [{ properties: { boss: person } }, open] });
+      const value = { boss: { name: "Aiko", salary: 4200 } };
+      expect(sent(codec, value)).toEqual(value);
+    },
+  );
+
+  test.each([msgpackCodec, cborCodec])("are omitted in a binary format: %#", (codecOf) => {
+    for (const validate of ["both", "receive", "none"]) {
+      const bytes = codecOf(zodOf({}), { validate }).encode(row());
+      expect(codecOf().decode(bytes)).toEqual({ crew: [{ name: "Aiko" }] });
+    }
+  });
+
+  const guest = z.object({ kind: z.literal("guest") });
+  const staff = z.object({ kind: z.literal("staff"), salary: z.number() });
+  const { $schema: _draft, ...tagged } = z.toJSONSchema(z.union([guest, staff]), { io: "input" });
+  test.each([
+    jsonCodec(z.union([guest, staff])),
+    jsonCodec(type({ kind: "'guest'" }).or({ kind: "'staff'", salary: "number" })),
+    jsonSchemaCodec(tagged),
+  ])("include the members of another alternative: %#", (codec) => {
+    expect(sent(codec, { kind: "guest", salary: 1 })).toEqual({ kind: "guest" });
+    expect(sent(codec, { kind: "staff", salary: 1 })).toEqual({ kind: "staff", salary: 1 });
+  });
+
+  test.each([
+    jsonCodec(z.strictObject({ name: z.string() })),
+    jsonCodec(type({ "+": "reject", name: "string" })),
+    jsonSchemaCodec({ ...person, additionalProperties: false }),
+  ])("are refused by a strict object: %#", (codec) => {
+    expect(() => codec.encode({ name: "Aiko", salary: 4200 })).toThrow(CodecError);
+  });
+
+  test("do not include what a transform reads", () => {
+    const schema = z
+      .object({ f: z.number().optional(), id: z.number().default(Math.random) })
+      .transform(({ f = 32, id }) => ({ c: fromFahrenheit(f), id }));
+    const current = z.object({ c: z.number(), id: z.number() });
+    const codec = jsonCodec(z.union([current, schema]));
+    expect(sent(codec, { pin: 1, f: 50, salary: 4200 })).toEqual({ f: 50 });
+  });
+
+  test("are omitted where toWire has moved them", () => {
+    const schema = z
+      .object({ b: z.object({ name: z.string() }) })
+      .transform(({ b }) => ({ boss: b }));
+    const codec = jsonCodec(schema, { toWire: ({ boss }) => ({ b: boss }) });
+    expect(sent(codec, { boss: { name: "Aiko", salary: 4200 } })).toEqual({ b: { name: "Aiko" } });
+  });
+
+  test("may be named __proto__", () => {
+    const value = JSON.parse('{"name":"Aiko","__proto__":{"salary":4200}}');
+    for (const codec of [jsonCodec(z.object({ name: z.string() })), jsonSchemaCodec(person)])
+      expect(Buffer.from(codec.encode(value)).toString()).toBe('{"name":"Aiko"}');
+  });
+
+  describe("beside a getter", () => {
+    class Tank {
+      tenths = 115;
+      get celsius() {
+        return this.tenths / 10;
+      }
+    }
+    const celsius = { type: "number", default: 20 };
+
+    test.each([
+      jsonCodec(z.array(z.object({ celsius: z.number().default(20) }))),
+      jsonCodec(z.array(z.object({ celsius: z.number().default(20) })), { validate: "receive" }),
+      jsonCodec(z.array(z.object({ celsius: z.number().optional() })), { stripUndeclared: true }),
+      jsonCodec(v.array(v.object({ celsius: v.optional(v.number(), 20) }))),
+      jsonCodec(type({ celsius: "number = 20" }).array()),
+      jsonSchemaCodec({ type: "array", items: { type: "object", properties: { celsius } } }),
+    ])("that is declared, the value is refused: %#", (codec) => {
+      expect(() => codec.encode([new Tank()])).toThrow(/at \/0: property celsius is inherited/);
+    });
+
+    test("that is not declared, they are omitted", () => {
+      const tank = Object.assign(new Tank(), { pin: 1 });
+      expect(sent(jsonCodec(z.object({ tenths: z.number() })), tank)).toEqual({ tenths: 115 });
+    });
+
+    test("of the neuron's class, a schema without JSON Schema fills in no default", async () => {
+      const schema = v.object({ tenths: v.number(), celsius: v.optional(v.number(), 20) });
+      const neuron = new Neuron(Tank, "dev.brewery", jsonCodec(schema));
+      const ganglion = new CustomGanglion({ send: () => {} });
+      await expect(ganglion.transmit(neuron, new Tank())).rejects.toThrow(/celsius is inherited/);
+      await ganglion.close();
+    });
+  });
+
+  test("stripping needs a schema that shows its members, and refuses a cycle", () => {
     const options = { stripUndeclared: true };
-    expect(() => jsonCodec(zodOf({}), { ...options, validate: "none" })).toThrow(UsageError);
+    expect(() => jsonCodec(v.object({}), { ...options, validate: "none" })).toThrow(UsageError);
     const value = {};
     const codec = jsonSchemaCodec({ properties: { self: { $ref: "#" } } }, options);
     expect(() => codec.encode(Object.assign(value, { self: value }))).toThrow(CodecError);

@@ -3,13 +3,15 @@
  * sent, so the sender runs it too, and refuses a value that would arrive as another one.
  */
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
-import { isSame } from "../../util/collections/is-same.ts";
+import { isMembers, isSame } from "../../util/collections/is-same.ts";
 import { encoding, type Path } from "../../util/encoding-context.ts";
 import { CodecError } from "../../util/errors.ts";
+import { instances } from "../../util/plain-instances.ts";
 import { describe } from "../../util/text/describe-value.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Validate } from "../codec.ts";
 import { DeclaredMembers } from "./declared-members.ts";
+import { checkOwnMembers, type OmissionOptions, omitByDocument, omitByOutput } from "./omission.ts";
 import { type Change, Differences, isClose, partAt, without, withPart } from "./round-trip.ts";
 import { encodeByZod, hasZodCodec, isByZodCodec, mayConvert } from "./schema-inspection.ts";
 import { validateWith } from "./standard-schema.ts";
@@ -17,10 +19,13 @@ import { pointerOf, validationError } from "./validation-error.ts";
 
 type Convert = (value: unknown) => unknown;
 
+/** The libraries whose output lacks the undeclared members. Others may return their input. */
+const strippingVendors = new Set(["zod", "valibot"]);
+
 export interface SenderOptions {
   readonly validate: Validate;
   readonly toWire: Convert | undefined;
-  readonly strips: boolean;
+  readonly stripUndeclared: boolean | undefined;
 }
 
 /** One per codec. Create it at the first message, when the schema's lazy parts are defined. */
@@ -30,22 +35,31 @@ export class SchemaSender {
   /** From the schema's output to its input. */
   readonly #inverse: Convert | undefined;
   readonly #runsSchema: boolean;
+  readonly #mayConvert: boolean;
+  /** Set if the schema's output does not show the undeclared members. */
   readonly #declared: DeclaredMembers | undefined;
+  readonly #omission: OmissionOptions;
 
   constructor(schema: StandardSchemaV1, options: SenderOptions) {
-    const { validate, toWire } = options;
+    const { validate, toWire, stripUndeclared } = options;
     this.#schema = schema;
     this.#options = options;
     this.#inverse = toWire ?? (hasZodCodec(schema) ? (value) => this.#encode(value) : undefined);
     const receiverConverts = validate === "receive" || hasZodCodec(schema);
-    this.#runsSchema = validate === "both" || (receiverConverts && mayConvert(schema));
-    const outputShowsThem = this.#runsSchema && schema["~standard"].vendor !== "arktype";
-    this.#declared = outputShowsThem ? undefined : declaredBy(schema);
+    this.#mayConvert = mayConvert(schema);
+    const runsSchema = validate === "both" || (receiverConverts && this.#mayConvert);
+    const outputShowsThem = runsSchema && strippingVendors.has(schema["~standard"].vendor);
+    const strips = stripUndeclared !== false;
+    this.#declared = strips && !outputShowsThem ? declaredBy(schema) : undefined;
+    // Without a JSON Schema, only the schema's output shows what it declares.
+    this.#runsSchema = runsSchema || (strips && receiverConverts && this.#declared === undefined);
+    const check = validate === "both" ? (wire: unknown) => this.check(wire) : undefined;
+    this.#omission = { stripUndeclared, check };
   }
 
   /** Returns the data to encode. @throws {CodecError} */
   toWire(value: unknown): unknown {
-    const { validate, toWire, strips } = this.#options;
+    const { validate, toWire } = this.#options;
     const isInput = encoding.isInput && toWire === undefined;
     let wire = value;
     let failure: CodecError | undefined;
@@ -56,7 +70,7 @@ export class SchemaSender {
       // The value may have the input's form already, or an old shape that a union upgrades.
       failure = cause;
     }
-    if (this.#declared !== undefined) wire = checkDeclared(this.#declared, wire, strips);
+    if (this.#declared !== undefined) wire = omitByDocument(wire, this.#declared, this.#omission);
     if (!this.#runsSchema) return wire;
     let output: unknown;
     try {
@@ -66,9 +80,12 @@ export class SchemaSender {
       return wire;
     }
     try {
-      if (isInput || isSame(value, output)) return wire;
+      if (isMembers(wire) && wire === instances.sent)
+        checkOwnMembers(wire, Object.keys(output ?? {}), []);
+      const given = this.#inverse === undefined ? wire : value;
+      if (isInput || isSame(given, output)) return wire;
       encoding.isConverted = true;
-      return this.#judge(value, wire, output, failure);
+      return this.#judge(given, wire, output, failure);
     } catch (cause) {
       if (cause instanceof CodecError) throw cause;
       // A cycle, or a getter that throws. The format refuses both, unless `toWire` has removed them.
@@ -88,15 +105,15 @@ export class SchemaSender {
    */
   #judge(value: unknown, wire: unknown, output: unknown, failure: CodecError | undefined): unknown {
     const differences = new Differences(value, output);
-    const { strips } = this.#options;
     // The usual difference, and the only one of programs that send rows.
     const hasOnlyLost = differences.changes.length === 0 && !differences.mayBeRenamed;
-    if (hasOnlyLost && wire === value && !strips) return stripOrNote(wire, differences.lost, false);
+    if (hasOnlyLost && wire === value) return this.#omit(wire, differences.lost, output, output);
     // What `toWire` leaves out is not sent.
     const isSent = (path: Path): boolean => partAt(wire, path) !== undefined;
     const changes = [...differences.changes];
     const lost = differences.lost.filter(isSent);
-    const isRenamed = differences.mayBeRenamed && this.#reads(lost, wire, output);
+    const isRenamed =
+      this.#mayConvert && differences.mayBeRenamed && this.#reads(lost, wire, output);
     if (isRenamed) changes.push(...lost.map((path) => ({ path, isReshaped: true })));
     const inverse = this.#inverse ?? ((same) => same);
     if (changes.length > 0) {
@@ -122,10 +139,33 @@ export class SchemaSender {
       const refused = changes.find((change) => !isAllowed(change));
       if (refused !== undefined) throw failure ?? this.#changeError(refused.path, value, output);
     }
-    if (isRenamed) return strips ? inverse(output) : wire;
-    const rest = stripOrNote(wire, lost, strips);
-    if (rest !== wire) this.check(rest);
-    return rest;
+    if (lost.length === differences.lost.length) return this.#omit(wire, lost, output, output);
+    // The inverse has moved or left out a lost member, so compare in the form that is sent.
+    const kept = inverse(output);
+    return this.#omit(wire, new Differences(wire, kept).lost, output, kept);
+  }
+
+  /** @param kept What the schema keeps of `wire`, in the same form. */
+  #omit(wire: unknown, lost: readonly Path[], output: unknown, kept: unknown): unknown {
+    if (this.#omission.stripUndeclared === false) return wire;
+    const paths = this.#mayConvert ? this.#unread(lost, wire, output) : lost;
+    return omitByOutput(wire, paths, kept, this.#omission);
+  }
+
+  /**
+   * The members on which the output does not depend. A transform consumes others, as when it upgrades
+   * an old shape. It bisects by name, so that many rows need no more runs than one.
+   */
+  #unread(paths: readonly Path[], wire: unknown, output: unknown): readonly Path[] {
+    if (!this.#reads(paths, wire, output)) return paths;
+    const nameOf = (path: Path): string => `${path.length} ${path.at(-1)}`;
+    const names = [...new Set(paths.map(nameOf))];
+    if (names.length === 1) return [];
+    const firstNames = new Set(names.slice(0, names.length / 2));
+    const first = paths.filter((path) => firstNames.has(nameOf(path)));
+    const second = paths.filter((path) => !firstNames.has(nameOf(path)));
+    const unread = this.#unread(first, wire, output);
+    return [...unread, ...this.#unread(second, without(wire, unread), output)];
   }
 
   /** Tells a part that an upgrade changes from one that is rounded or clamped beside a default. */
@@ -146,8 +186,14 @@ export class SchemaSender {
   #reads(paths: readonly Path[], wire: unknown, output: unknown): boolean {
     if (paths.length === 0) return false;
     const other = this.#tryCheck(() => without(wire, paths));
+    if (other === undefined) return true;
+    if (isSame(output, other)) return false;
     // A generated default differs in each run.
-    return other === undefined || (!isSame(output, other) && isSame(output, this.check(wire)));
+    const rerun = this.check(wire);
+    const { changes, lost } = new Differences(output, other);
+    return [...changes.map(({ path }) => path), ...lost].some((path) =>
+      isSame(partAt(output, path), partAt(rerun, path)),
+    );
   }
 
   #tryCheck(wireOf: () => unknown): unknown {
@@ -178,29 +224,17 @@ export class SchemaSender {
   }
 }
 
-/** Strips or notes the members of `wire` that a JSON Schema does not declare. */
-export function checkDeclared(declared: DeclaredMembers, wire: unknown, strips: boolean): unknown {
-  try {
-    const paths = declared.undeclaredIn(wire);
-    return paths === undefined ? wire : stripOrNote(wire, paths, strips);
-  } catch (cause) {
-    // A cycle, or a getter that throws. The format reports both with their location.
-    if (!strips) return wire;
-    throw validationError({ subject: "value", pointer: "", reason: reasonOf(cause), cause });
-  }
-}
-
-function stripOrNote(wire: unknown, paths: readonly Path[], strips: boolean): unknown {
-  if (strips) return without(wire, paths);
-  if (paths.length > 0) encoding.undeclared = paths;
-  return wire;
+/** True if the schema has a JSON Schema that shows which objects are loose. That of valibot does not. */
+export function describesMembers({ "~standard": standard }: StandardSchemaV1): boolean {
+  return "jsonSchema" in standard && standard.vendor !== "valibot";
 }
 
 function declaredBy(schema: StandardSchemaV1): DeclaredMembers | undefined {
+  if (!describesMembers(schema)) return undefined;
   const { jsonSchema } = schema["~standard"] as Partial<StandardJSONSchemaV1.Props>;
-  // With these, zod, valibot and arktype omit what JSON Schema cannot express.
+  // With these, zod and arktype omit what JSON Schema cannot express.
   const fallback = ({ base }: { readonly base: unknown }): unknown => base;
-  const libraryOptions = { unrepresentable: "any", errorMode: "ignore", fallback };
+  const libraryOptions = { unrepresentable: "any", fallback };
   try {
     const document = jsonSchema?.input({ target: "draft-2020-12", libraryOptions });
     return document && new DeclaredMembers(document);

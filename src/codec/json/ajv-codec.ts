@@ -5,7 +5,7 @@ import { UsageError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Codec, Validate } from "../codec.ts";
 import { DeclaredMembers } from "../data/declared-members.ts";
-import { checkDeclared } from "../data/schema-sender.ts";
+import { omitByDocument } from "../data/omission.ts";
 import { type ValidationFailure, validationError } from "../data/validation-error.ts";
 import { identity, validateOf } from "../data/validation-steps.ts";
 import { jsonSchemaDocument, lenientDocument } from "../json-schema/document.ts";
@@ -38,14 +38,16 @@ export function makeAjvCodec(schema: object, options: AjvOptions, load: LoadAjv)
   const validator = ajv === undefined ? compileAlone(schema, load) : compileIn(ajv, schema);
   const isLenient = validate === "none" || changingOptions.some((option) => ajv?.opts[option]);
   const declared = new DeclaredMembers(schema);
-  const strips = options.stripUndeclared === true;
+  const check =
+    validate === "both" ? (wire: unknown) => validated(validator, wire, "value") : undefined;
+  const omission = { stripUndeclared: options.stripUndeclared, check };
   return makeJsonCodec<unknown>(
     {
       toWire(value) {
-        const wire = checkDeclared(declared, value, strips);
-        return validate === "both" ? validated(validator, wire, "value") : wire;
+        const wire = omitByDocument(value, declared, omission);
+        return check === undefined ? wire : check(wire);
       },
-      checkWire: validate === "both" ? (wire) => validated(validator, wire, "value") : undefined,
+      checkWire: check,
       fromWire: validate === "none" ? identity : (wire) => validated(validator, wire, "payload"),
       schema: () => (isLenient ? lenientDocument(schema) : jsonSchemaDocument(schema)),
     },
