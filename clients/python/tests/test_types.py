@@ -149,6 +149,59 @@ def test_subclass_that_loses_nothing_is_sent():
     assert codec.decode(codec.encode((LooseProbe(), NamedProbe()))) == (Probe(), NamedProbe())
 
 
+class User(BaseModel):
+    name: str
+    note: str | None = None
+
+
+class UserDict(TypedDict):
+    name: str
+
+
+ROW = {"name": "Ada", "hash": "x1"}
+NAMED = {"name": "Ada"}
+
+
+@pytest.mark.parametrize(
+    ("model", "value", "sent", "pointer"),
+    [
+        (list[User], [ROW], [NAMED], "/0/hash"),
+        (User | None, ROW, NAMED, "/hash"),
+        (dict[str, User], {"a": ROW}, {"a": NAMED}, "/a/hash"),
+        (list[Point], [{"x": 1, "hash": "x1"}], [{"x": 1}], "/0/hash"),
+        (
+            Tree,
+            Tree.model_construct(parts=[{"parts": [], **ROW}]),
+            {"parts": [{"parts": []}]},
+            "/parts/0/name",
+        ),
+        (UserDict, ROW, NAMED, "/hash"),
+        (UserDict | str, ROW, NAMED, "/hash"),
+        (list[UserDict], (ROW,), [NAMED], "/0/hash"),
+        (UserDict, User(name="Ada", note="x1"), NAMED, "/note"),
+    ],
+)
+def test_undeclared_member_is_omitted_and_logged_once(model, value, sent, pointer, caplog):
+    codec = Neuron("User", "dev", model).codec
+    assert [json.loads(codec.encode(value)) for _ in range(2)] == [sent, sent]
+    assert caplog.messages == [f"dev.User.json does not declare {pointer}, so it was not sent"]
+
+
+@pytest.mark.parametrize(
+    ("model", "value", "sent"),
+    [
+        (list[User], [NAMED], [NAMED]),
+        (UserDict, NAMED, NAMED),
+        (dict[str, str], ROW, ROW),
+        (LooseProbe, LooseProbe(**ROW), {"depth": 1.5, **ROW}),
+        (list[LooseProbe], [ROW], [ROW]),
+    ],
+)
+def test_declared_members_are_sent_without_a_warning(model, value, sent, caplog):
+    assert json.loads(Neuron("User", "dev", model).codec.encode(value)) == sent
+    assert caplog.messages == []
+
+
 def test_large_float_of_javascript_is_read():
     assert neuron_of(float).codec.decode('{"field":1152921504606847000}').field == 2.0**60
 

@@ -23,6 +23,7 @@ class Description:
 
     schema: dict[str, Any]
     has_times: bool
+    has_typed_dicts: bool
     converts_input: bool
 
 
@@ -36,6 +37,7 @@ def describe(adapter: TypeAdapter[Any]) -> Description:
     return Description(
         schema,
         has_times="datetime" in generator.kinds,
+        has_typed_dicts="typed-dict" in generator.kinds,
         converts_input=not generator.kinds.isdisjoint({"function-before", "function-wrap"}),
     )
 

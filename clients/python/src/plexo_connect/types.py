@@ -64,7 +64,7 @@ class Neuron(Generic[T]):
             raise ValueError(f"mismatch must be strict, refuse, accept or None, not {mismatch!r}")
         self.topic = _topic_of(name, namespace)
         self.model = model
-        self.codec = Codec(model)
+        self.codec = Codec(model, self.topic)
         self._key = _KeyField(self, keep) if isinstance(keep, str) else None
         self.keep: bool | str = self._key.name if self._key else keep
         self.stale_after_ms = stale_after_ms
