@@ -18,11 +18,13 @@ const readingSchema = {
 } as const;
 const misfit = { tank: "A", celsius: "11.4" } as never;
 
-test("a valid value is encoded and decoded unchanged", () => {
+test("the declared members are encoded, and a valid payload is decoded unchanged", () => {
   const codec = jsonSchemaCodec(readingSchema);
-  const reading = { tank: "A", celsius: 11.4, more: [1] };
+  const reading = { tank: "A", celsius: 11.4 };
+  const withMore = { ...reading, more: [1] };
   expect(codec.encode(reading)).toEqual(bytesOf(reading));
-  expect(codec.decode(bytesOf(reading))).toEqual(reading);
+  expect(codec.encode(withMore)).toEqual(bytesOf(reading));
+  expect(codec.decode(bytesOf(withMore))).toEqual(withMore);
 });
 
 test("an invalid value is refused, with its place and ajv's message", () => {

@@ -69,11 +69,11 @@ test("values that JSON cannot represent are refused even without validation", ()
   );
 });
 
-test("the given value is written, and the receiver gets the output of the schema", () => {
+test("the declared members are written, and the receiver gets the output of the schema", () => {
   const schema = z.object({ tank: z.string(), unit: z.string().default("C") });
   const codec = jsonCodec(schema);
   const withMore = { tank: "A", unit: "K", extra: 1 };
-  expect(textOf(codec, withMore)).toBe('{"tank":"A","unit":"K","extra":1}');
+  expect(textOf(codec, withMore)).toBe('{"tank":"A","unit":"K"}');
   expect(codec.decode(codec.encode(withMore))).toEqual({ tank: "A", unit: "K" });
   expect(codec.decode(bytesOf({ tank: "A" }))).toEqual({ tank: "A", unit: "C" });
 });

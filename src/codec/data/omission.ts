@@ -8,7 +8,7 @@ import { pointerOf, validationError } from "./validation-error.ts";
 
 export interface OmissionOptions {
   /** Undefined omits the members and reports that; true omits them silently. */
-  readonly stripUndeclared: boolean | undefined;
+  readonly stripUndeclared?: boolean | undefined;
   /** Validates a value. Absent if the sender does not validate. */
   readonly check?: ((wire: unknown) => unknown) | undefined;
 }

@@ -1,6 +1,8 @@
 /** A JSON codec for flat objects, with a JSON Schema, that needs no schema library. */
 
 import type { Codec } from "../../codec/codec.ts";
+import { DeclaredMembers } from "../../codec/data/declared-members.ts";
+import { omitByDocument } from "../../codec/data/omission.ts";
 import { type ValidationFailure, validationError } from "../../codec/data/validation-error.ts";
 import { makeJsonCodec } from "../../codec/json/json-text-codec.ts";
 import { jsonSchemaDocument } from "../../codec/json-schema/document.ts";
@@ -18,7 +20,7 @@ interface Field {
   readonly isNullable: boolean;
 }
 
-/** Unknown fields are accepted, so that later versions can add some. */
+/** Receivers accept unknown fields, so that later versions can add some. */
 export function flatCodec<T>(types: Readonly<Record<keyof T, FieldType>>): Codec<T> {
   const fields = Object.entries<FieldType>(types).map(([name, type]) => ({
     name,
@@ -26,19 +28,20 @@ export function flatCodec<T>(types: Readonly<Record<keyof T, FieldType>>): Codec
     isOptional: type.endsWith("?"),
     isNullable: type.endsWith("null"),
   }));
+  const document = {
+    $schema: "https://json-schema.org/draft/2020-12/schema",
+    type: "object",
+    properties: Object.fromEntries(fields.map((field) => [field.name, schemaOf(field)])),
+    required: fields.filter((field) => !field.isOptional).map((field) => field.name),
+  };
+  const declared = new DeclaredMembers(document);
   return makeJsonCodec<T>(
     {
-      toWire: (value) => checked(fields, value, "value"),
+      toWire: (value) => omitByDocument(checked(fields, value, "value"), declared, {}),
       checkWire: (wire) => void checked(fields, wire, "value"),
       // "as": the fields are those of T.
       fromWire: (wire) => checked(fields, wire, "payload") as T,
-      schema: () =>
-        jsonSchemaDocument({
-          $schema: "https://json-schema.org/draft/2020-12/schema",
-          type: "object",
-          properties: Object.fromEntries(fields.map((field) => [field.name, schemaOf(field)])),
-          required: fields.filter((field) => !field.isOptional).map((field) => field.name),
-        }),
+      schema: () => jsonSchemaDocument(document),
     },
     {},
   );

@@ -29,6 +29,16 @@ describe("payloads", () => {
     expect([dropped, incidents]).toEqual([{ unclaimed: 3 }, []]);
   });
 
+  test("a member that read returns, but the schema does not declare, is reported once", async () => {
+    const Level = new Neuron("Level", brewery, jsonCodec(z.object({ litres: z.number() })));
+    const read = (litres) => ({ litres, battery: 90 });
+    const { send, incidents } = startRoutes([routeIn("level", Level, { read })]);
+    send("level", "1");
+    send("level", "2");
+    await Promise.resolve();
+    expect(incidents).toEqual([expect.stringContaining("/battery")]);
+  });
+
   test("a z.codec decodes the device's data, but not the value that read returns", () => {
     const celsius = z.codec(z.number(), z.number(), {
       decode: (n) => n / 10,

@@ -1,6 +1,8 @@
 /** Counts the messages that routes drop, and reports a sample of them as incidents. */
 
 import { type DropReason, failureIncident } from "../../core/incident.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import { reportOmitted } from "../../core/omitted-members.ts";
 import type { DeviceHost } from "../../ganglion/mqtt/devices.ts";
 import type { Clock } from "../../io/clock.ts";
 import { TransportError } from "../../util/errors.ts";
@@ -36,6 +38,11 @@ export class Losses {
     }
     const text = onOneLine(because(subject(route, topic), cause).slice(0, textLengthMax));
     this.#host.dropped(reason, new TransportError(text, { cause, details: { topic } }));
+  }
+
+  /** Reports the undeclared members that the neuron's codec has just omitted. */
+  omitted(neuron: Neuron): void {
+    reportOmitted(neuron, neuron.name, this.#host);
   }
 
   /** Reports a message that the plexus has accepted, and then counted as lost itself. */
