@@ -70,6 +70,7 @@ function omit(
   const rest = without(wire, paths, (original, path) =>
     checkOwnMembers(original, namesAt(path), path),
   );
+  encoding.isConverted = true;
   if (stripUndeclared === undefined) encoding.undeclared = paths;
   return rest;
 }
