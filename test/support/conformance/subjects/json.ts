@@ -120,6 +120,7 @@ const fooSchema = {
     node_id: { type: "string" },
   },
   required: ["message", "message_id", "message_num", "node_id"],
+  additionalProperties: true,
 } as const;
 
 export const jsonCodecsOfFoo: readonly [string, Codec<Foo>][] = [
@@ -148,11 +149,20 @@ export const jsonCodecsOfFoo: readonly [string, Codec<Foo>][] = [
   [
     "jsonCodec with arktype",
     jsonCodec(
-      type({ message: "string", message_id: "string", message_num: "number", node_id: "string" }),
+      type({
+        message: "string",
+        message_id: "string",
+        message_num: "number",
+        node_id: "string",
+        "[string]": "unknown",
+      }),
     ),
   ],
   ["jsonSchemaCodec", jsonSchemaCodec(fooSchema)],
-  ["jsonSchemaCodec with the original's schema", jsonSchemaCodec<Foo>(jsonVectors.schemas.foo)],
+  [
+    "jsonSchemaCodec with the original's schema",
+    jsonSchemaCodec<Foo>(jsonVectors.schemas.foo, { stripUndeclared: false }),
+  ],
   ["jsonSchemaCodec with an Ajv", jsonSchemaCodec(fooSchema, { ajv: new Ajv2020() })],
 ];
 
