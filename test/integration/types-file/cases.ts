@@ -9,6 +9,8 @@ export interface Case {
   readonly codec: Codec<unknown>;
   /** The source accepts them. They compile, and the written neuron exchanges them with it. */
   readonly valid?: readonly unknown[];
+  /** They compile, but have only undeclared members, so the written neuron sends an empty object. */
+  readonly undeclared?: readonly unknown[];
   /** The source accepts them as JSON, so the written neuron must. They need not compile. */
   readonly tolerated?: readonly unknown[];
   /** They must not compile. */
@@ -25,8 +27,10 @@ export async function expectCases(cases: Readonly<Record<string, Case>>): Promis
     notation: codec.schema?.notation,
     text: codec.schema?.text,
   }));
-  const lines = entries.flatMap(([name, { valid = [], mistyped = [] }]) => [
-    ...valid.map((value, at) => `export const valid${name}_${at}: types.${name} = ${code(value)};`),
+  const lines = entries.flatMap(([name, { valid = [], undeclared = [], mistyped = [] }]) => [
+    ...[...valid, ...undeclared].map(
+      (value, at) => `export const valid${name}_${at}: types.${name} = ${code(value)};`,
+    ),
     ...mistyped.map(
       (value, at) =>
         `// @ts-expect-error\nexport const wrong${name}_${at}: types.${name} = ${code(value)};`,
@@ -39,12 +43,17 @@ export async function expectCases(cases: Readonly<Record<string, Case>>): Promis
     [error, ...program.split("\n").slice(line - 1, Number(line) + 1)].join("\n"),
   );
   expect.soft(shown).toBe("");
-  for (const [name, { codec, valid = [], tolerated = [], refused = [] }] of entries) {
+  for (const [
+    name,
+    { codec, valid = [], undeclared = [], tolerated = [], refused = [] },
+  ] of entries) {
     const written = neurons[name].codec;
     for (const value of valid) {
       expect.soft(written.decode(codec.encode(value)), name).toEqual(value);
       expect.soft(codec.decode(written.encode(value)), name).toEqual(value);
     }
+    for (const value of undeclared)
+      expect.soft(codec.decode(written.encode(value)), name).toEqual({});
     for (const each of [codec, written]) {
       const label = (value): string =>
         `${each === codec ? "source" : "written"} ${name} ${code(value)}`;

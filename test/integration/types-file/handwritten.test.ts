@@ -65,7 +65,7 @@ test("types follow conditions, combinations, patterns and references", {
       valid: [{ card: "a", cvc: 1 }, { cvc: "any" }],
       mistyped: [{ card: "a", cvc: "1" }],
     },
-    Open: { codec: draft07(object({ a: text })), valid: [{ b: 1 }], mistyped: [{ a: 1 }] },
+    Open: { codec: draft07(object({ a: text })), undeclared: [{ b: 1 }], mistyped: [{ a: 1 }] },
     Closed: { codec: draft07(object({ a: text }, closed)), valid: [{}], mistyped: [{ b: "" }] },
     Unevaluated: {
       codec: draft2020({

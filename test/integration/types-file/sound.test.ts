@@ -59,12 +59,12 @@ function schemaOf(depth) {
   );
 }
 
-/** Ajv throws for some of these schemas, which the codec reports as a refusal. */
-function isAccepted(codec, each) {
+/** The declared part of a value; nothing if the codec refuses it, as it does if Ajv throws. */
+function sentOf(codec, each) {
   try {
-    return codec.encode(each).length > 0;
+    return [codec.decode(codec.encode(each))];
   } catch (error) {
-    if (error instanceof CodecError) return false;
+    if (error instanceof CodecError) return [];
     throw error;
   }
 }
@@ -77,9 +77,8 @@ test("valid values of random schemas compile and arrive", { tags: "long" }, asyn
     const schema = JSON.parse(JSON.stringify({ $id: "urn:example:a", ...given }));
     const ajv = new Ajv2020({ strict: false });
     const codec = jsonSchemaCodec(schema, { ajv });
-    const accepts = (each) => isAccepted(codec, each);
     const valid = new Map(
-      values.filter((each) => accepts(each)).map((each) => [JSON.stringify(each), each]),
+      values.flatMap((each) => sentOf(codec, each)).map((each) => [JSON.stringify(each), each]),
     );
     return [`Type${at}`, { codec, valid: [...valid.values()].slice(0, 20) }];
   });

@@ -145,7 +145,7 @@ function planOfAvro({ notation, text }: KnownType, target: Target): CodecPlan | 
 }
 
 function planOfJson(schema: KnownType, target: Target): CodecPlan {
-  const { value } = declareJson(schema, target);
+  const { value, lacksMembers } = declareJson(schema, target);
   const { name } = target;
   if (value === undefined) {
     return { codec: `jsonCodec<${name}>()`, imports: { "plexo/json": ["jsonCodec"] } };
@@ -153,7 +153,7 @@ function planOfJson(schema: KnownType, target: Target): CodecPlan {
   const constant = target.declarations.names.take(`schemaOf${name}`);
   return {
     schema: declarationOf(constant, value),
-    codec: `jsonSchemaCodec<${name}>(${constant})`,
+    codec: `jsonSchemaCodec<${name}>(${constant}${lacksMembers ? ", { stripUndeclared: false }" : ""})`,
     imports: { "plexo/json-schema": ["jsonSchemaCodec"] },
     packages: ["ajv", "json-schema-to-ts"],
   };
@@ -165,14 +165,18 @@ function planOfBinary(
   format: "msgpack" | "cbor",
   library: string,
 ): CodecPlan {
-  const { value, hasBigints } = declareJson(
+  const { value, hasBigints, lacksMembers } = declareJson(
     schema,
     target,
     "Nothing checks its values on arrival.",
   );
   const hasUnits = value !== undefined && JSON.stringify(value).includes('"unit":"');
   const constant = hasUnits ? target.declarations.names.take(`schemaOf${target.name}`) : undefined;
-  const options = hasBigints ? `${constant ?? "undefined"}, { int64: "bigint" }` : (constant ?? "");
+  const settings = [
+    ...(hasBigints ? ['int64: "bigint"'] : []),
+    ...(constant && lacksMembers ? ["stripUndeclared: false"] : []),
+  ].join(", ");
+  const options = settings ? `${constant ?? "undefined"}, { ${settings} }` : (constant ?? "");
   const maker = `${format}Codec`;
   return {
     // The codec's type parameter makes the compiler check that the format can carry the type. That
@@ -211,15 +215,23 @@ function declareAs(type: string, { declarations, name, notes }: Target, ...more:
   declarations.alias(name, [type], [...notes, ...more]);
 }
 
+/** The keywords that can declare members, and that the schema of a generated file may lack. */
+const declaringKeywords = new Set(
+  "if then else dependencies dependentSchemas unevaluatedProperties patternProperties $dynamicRef".split(
+    " ",
+  ),
+);
+
 /**
  * Declares the types of a JSON Schema.
- * @returns As `value`, the schema that can check them, if there is one.
+ * @returns As `value`, the schema that can check them, if there is one. `lacksMembers` is true if the
+ *   types may have members that this schema does not declare.
  */
 function declareJson(
   { topic, notation, text }: KnownType,
   target: Target,
   ...remarks: readonly string[]
-): { readonly value?: object; readonly hasBigints?: boolean } {
+): { readonly value?: object; readonly hasBigints?: boolean; readonly lacksMembers?: boolean } {
   const { name, notes, declarations } = target;
   const checkable =
     notation === "json-schema" && text !== undefined ? checkablePartOf(text) : undefined;
@@ -238,7 +250,7 @@ function declareJson(
   });
   if (typeof schema === "boolean" || Object.keys(schema).length === 0) return { hasBigints };
   const value = { $schema: "https://json-schema.org/draft/2020-12/schema", ...schema };
-  return { value, hasBigints };
+  return { value, hasBigints, lacksMembers: unchecked.some((each) => declaringKeywords.has(each)) };
 }
 
 const namedMax = 12;
