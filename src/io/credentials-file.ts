@@ -11,19 +11,21 @@ const credentialsBytesMax = 65_536;
 const certificatesBytesMax = 1024 * 1024;
 
 /**
- * Reads a credentials file, and returns it in UTF-8. Errors never show its contents.
+ * Reads a credentials file. Errors never show its contents.
  * @throws {TransportError} if it cannot be read, or is too long for credentials.
+ * @throws {UsageError} if it is not UTF-8.
  */
-export function readCredentialsFile(path: string): Uint8Array {
-  return new TextEncoder().encode(decodeFileText(read(path, "credentials", credentialsBytesMax)));
+export function readCredentialsFile(path: string): string {
+  return decodeFileText(read(path, "credentials", credentialsBytesMax), path);
 }
 
 /**
  * Reads certificates or a private key in PEM format.
  * @throws {TransportError} if the file cannot be read, or is too long.
+ * @throws {UsageError} if it is not UTF-8.
  */
 export function readCertificateFile(path: string): string {
-  return decodeFileText(read(path, "certificate", certificatesBytesMax));
+  return decodeFileText(read(path, "certificate", certificatesBytesMax), path);
 }
 
 function read(path: string, what: string, bytesMax: number): Uint8Array {

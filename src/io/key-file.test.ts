@@ -19,17 +19,15 @@ function keyFile(text: string | Uint8Array, mode = 0o600): string {
 }
 
 describe("readKeyFile", () => {
-  test.each([digits, `${digits.toUpperCase()}\n`, ` ${digits}\r\n`])("reads %j", async (text) => {
+  test.each([digits, `${digits.toUpperCase()}\n`, ` ${digits}\r\n`, `\ufeff${digits}`])("reads %j", async (text) => {
     const key = await readKeyFile(keyFile(text));
     expect(key).toHaveLength(32);
     expect([...key.subarray(0, 2)]).toEqual([0, 255]);
   });
 
-  test("reads UTF-16 of either byte order", async () => {
-    const bytes = Buffer.from(`\ufeff${digits}\r\n`, "utf16le");
-    const key = new Uint8Array(Buffer.from(digits, "hex"));
-    expect(await readKeyFile(keyFile(bytes))).toEqual(key);
-    expect(await readKeyFile(keyFile(bytes.swap16()))).toEqual(key);
+  test("refuses UTF-16 with the cure", async () => {
+    const path = keyFile(Buffer.from(`\ufeff${digits}\r\n`, "utf16le"));
+    await expect(readKeyFile(path)).rejects.toThrow(`${path} is not UTF-8 text; save the file as UTF-8`);
   });
 
   test.each([0o640, 0o604, 0o660, 0o601])(

@@ -12,15 +12,16 @@ import { explainSystemError } from "./system-error.ts";
 const fileBytesMax = 1024 * 1024;
 
 /** What errors call the contents of a file. */
-type Secret = "key" | "password";
+type Secret = "key" | "password" | "token";
 
 /**
- * @throws {UsageError} if other users can read or change the file, unless a secret store provides it.
+ * @throws {UsageError} if other users can read or change the file, unless a secret store provides it,
+ *   or if it is not UTF-8.
  * @throws {TransportError} if it cannot be read.
  */
 export async function readSecretFile(path: string, secret: Secret = "key"): Promise<string> {
-  const { text, mode } = await withFile(path, secret, async (file) => ({
-    text: await readText(file),
+  const { bytes, mode } = await withFile(path, secret, async (file) => ({
+    bytes: await readBytes(file),
     mode: await unsafeModeOf(file),
   }));
   if (mode !== undefined) {
@@ -30,7 +31,7 @@ export async function readSecretFile(path: string, secret: Secret = "key"): Prom
       { details: { path, mode } },
     );
   }
-  return text;
+  return decodeFileText(bytes, path);
 }
 
 /** The file's permissions, if they expose it to other users. */
@@ -47,10 +48,10 @@ async function unsafeModeOf(file: FileHandle): Promise<number | undefined> {
 
 /**
  * Reads a certificate, which anyone may read.
- * @throws {TransportError} if it cannot be read.
+ * @throws {TransportError} if it cannot be read. @throws {UsageError} if it is not UTF-8.
  */
 export async function readPemFile(path: string): Promise<string> {
-  return await withFile(path, "key", readText);
+  return decodeFileText(await withFile(path, "key", readBytes), path);
 }
 
 /**
@@ -82,9 +83,9 @@ async function writeWhole(file: FileHandle, text: string): Promise<void> {
   }
 }
 
-async function readText(file: FileHandle): Promise<string> {
+async function readBytes(file: FileHandle): Promise<Uint8Array> {
   const { buffer, bytesRead } = await file.read(Buffer.alloc(fileBytesMax), 0, fileBytesMax, 0);
-  return decodeFileText(buffer.subarray(0, bytesRead));
+  return buffer.subarray(0, bytesRead);
 }
 
 /** Opens the file once, so that the checked file is the one that is read. */

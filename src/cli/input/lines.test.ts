@@ -26,18 +26,21 @@ describe("LineSplitter", () => {
     ["a\r\nb\r\n", ["a", "b"]],
     ["a\rb\r\r\n", ["a\rb\r"]],
     ["a\r", ["a"]],
-    ["\ufeffa\n\ufeffb\n", ["a", "\ufeffb"]],
+    ["\ufeffa\n\ufeffb\n", ["a", "b"]],
     ["\ufeff\n", [""]],
   ])("%j has the lines %j", (input, lines) => {
     expect(textsOf(input)).toEqual(lines);
   });
 
+  test("lines that end in carriage returns alone are refused with the cure", () => {
+    expect(() => textsOf("Pils\rStout\r")).toThrow(/^line 1: its lines end in carriage returns alone; .*tr /);
+  });
+
   test.each([
-    ["P\0i\0l\0s\0", /^line 1: it is text in UTF-16 without a byte order mark; .*iconv/],
-    ["\0\u0004A\u0004B", /^line 1: it is text in UTF-16/],
-    ["Pils\rStout\r", /^line 1: its lines end in carriage returns alone; .*tr /],
-  ])("%j is refused with the cure", (input, message) => {
-    expect(() => textsOf(input)).toThrow(message);
+    ["Windows-1252", Buffer.from("11 °C\r\n", "latin1")],
+    ["UTF-16", Buffer.from("\ufeffPils\r\n", "utf16le")],
+  ])("%s is refused with the cure", (_, bytes) => {
+    expect(() => split([bytes])).toThrow("line 1: it is not UTF-8 text; save the file as UTF-8");
   });
 
   test("control characters in a log are text", () => {

@@ -1,7 +1,8 @@
 /** Splits a byte stream into lines. A maximum line length bounds the memory. */
 import { addAbortSignal, type Readable } from "node:stream";
 import { CodecError, TransportError } from "plexo";
-import { asUtf8, looksLikeUtf16 } from "./utf16.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
+import { decodeFileText } from "../../util/text/file-text.ts";
 
 export interface Line {
   /** Counts from 1, empty lines included. */
@@ -15,18 +16,16 @@ export const lineBytesMax: number = 16 * 1024 * 1024;
 
 const lineFeed = 0x0a;
 const carriageReturn = 0x0d;
-const byteOrderMark = "\ufeff";
 
 /**
- * Reads the lines of a stream in UTF-8, or in UTF-16 with a byte order mark. Text after the last line feed
- * is a line too. A byte order mark at the start of the stream is not part of it.
+ * Reads the lines of a stream in UTF-8. Text after the last line feed is a line too.
  * @param signal Stops reading and destroys the stream. Its reason is thrown.
  * @throws {CodecError} if a line is too long or not UTF-8, or if only carriage returns end the lines.
  * @throws {TransportError} if the stream cannot be read.
  */
 export async function* readLines(stream: Readable, signal: AbortSignal): AsyncGenerator<Line> {
   const splitter = new LineSplitter(lineBytesMax);
-  for await (const chunk of asUtf8(readChunks(stream, signal))) yield* splitter.push(chunk);
+  for await (const chunk of readChunks(stream, signal)) yield* splitter.push(chunk);
   yield* splitter.end();
 }
 
@@ -114,30 +113,14 @@ export class LineSplitter {
   }
 
   #textOf(bytes: Uint8Array): string {
-    let text: string;
     try {
-      text = utf8.decode(bytes);
+      const text = decodeFileText(bytes);
+      return text.endsWith("\r") ? text.slice(0, -1) : text;
     } catch (cause) {
-      throw lineError(
-        this.#number,
-        "it is not UTF-8 text; save it as UTF-8, or convert it: iconv -f WINDOWS-1252 -t UTF-8",
-        cause,
-      );
+      throw lineError(this.#number, reasonOf(cause), cause);
     }
-    if (looksLikeUtf16(text)) {
-      throw lineError(
-        this.#number,
-        "it is text in UTF-16 without a byte order mark; save it as UTF-8, or convert it: " +
-          "iconv -f UTF-16LE -t UTF-8",
-      );
-    }
-    if (this.#number === 1 && text.startsWith(byteOrderMark)) text = text.slice(1);
-    return text.endsWith("\r") ? text.slice(0, -1) : text;
   }
 }
-
-// Keeps byte order marks, because only one at the start of the stream is to be removed.
-const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** The error for a line that cannot be sent, with the line's number. */
 export function lineError(number: number, why: string, cause?: unknown): CodecError {

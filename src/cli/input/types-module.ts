@@ -1,28 +1,16 @@
 /** Loads a user's module of message types, or a JSON file that stands for one. */
-import { readFile } from "node:fs/promises";
-import { resolve } from "node:path";
-import { pathToFileURL } from "node:url";
 import { type Neuron, type Question, UsageError } from "plexo";
 import { reasonOf } from "../../util/text/failure-reason.ts";
-import { encodingOf } from "../../util/text/file-text.ts";
+import { importFile } from "./import-file.ts";
 
 /** Executes the module, and returns its exports. @throws {UsageError} (rejects) if that fails. */
 export async function importTypes(path: string): Promise<object> {
   try {
-    if (path.endsWith(".json")) return await (await import("./types-json.ts")).readTypes(path);
-    return (await import(pathToFileURL(resolve(path)).href)) as object;
+    if (/\.json$/i.test(path)) return await (await import("./types-json.ts")).readTypes(path);
+    return await importFile(path);
   } catch (cause) {
-    const message = `cannot load ${path}: ${reasonOf(cause)}${await hintFor(path, cause)}`;
-    throw new UsageError(message, { cause, details: { path } });
+    throw new UsageError(`cannot load ${path}: ${reasonOf(cause)}`, { cause, details: { path } });
   }
-}
-
-async function hintFor(path: string, cause: unknown): Promise<string> {
-  if (path.endsWith(".json")) return "";
-  const { code } = (cause ?? {}) as NodeJS.ErrnoException;
-  if (code === "ERR_UNKNOWN_FILE_EXTENSION") return "; build it first, or use Node 22.18 or later";
-  const encoding = await readFile(path).then(encodingOf, () => "utf-8");
-  return encoding === "utf-8" ? "" : "; Node cannot import UTF-16, so save the file as UTF-8";
 }
 
 /** The neurons and questions that modules export. @throws {UsageError} (rejects) if one has none. */

@@ -28,9 +28,3 @@ test.each([
   const read = await payloadReaderOf("dev.X.json");
   expect(() => read(line)).toThrow(cure);
 });
-
-test("a byte order mark between joined files is not part of a value", async () => {
-  const read = await payloadReaderOf("dev.X.json");
-  expect(read('\ufeff{"a":1}')).toEqual(read('{"a":1}'));
-  expect(read("\ufeff")).toBeUndefined();
-});

@@ -68,9 +68,7 @@ export async function payloadReaderOf(
 }
 
 /** Checks that the text is JSON, but sends it unchanged, so that no number is rounded. */
-function readJsonLine(line: string): Uint8Array | undefined {
-  // Concatenated files have byte order marks in the middle.
-  const text = line.replace(/^\ufeff/, "");
+function readJsonLine(text: string): Uint8Array | undefined {
   if (text.trim() === "") return undefined;
   checkJson(text);
   // `trim` also removes characters that are not white space in JSON, but those have failed the check.

@@ -93,5 +93,5 @@ export function willOptionOf(will: Will, qos: 0 | 1): NonNullable<IClientOptions
 }
 
 function passwordIn(path: string): string {
-  return new TextDecoder().decode(readCredentialsFile(path)).replace(/\r?\n$/, "");
+  return readCredentialsFile(path).replace(/\r?\n$/, "");
 }

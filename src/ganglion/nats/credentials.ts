@@ -44,8 +44,8 @@ export function authenticatorOf(
 }
 
 /** Finds the seed in a file as `nk` and `nsc` write it: alone on a line, perhaps among comments. */
-function seedOf(bytes: Uint8Array, path: string): Uint8Array {
-  const [seed] = /\bSU[A-Z2-7]{56}\b/.exec(new TextDecoder().decode(bytes)) ?? [];
+function seedOf(text: string, path: string): Uint8Array {
+  const [seed] = /\bSU[A-Z2-7]{56}\b/.exec(text) ?? [];
   if (seed !== undefined) return new TextEncoder().encode(seed);
   throw new UsageError(`${path} holds no seed of a user's nkey, which begins with SU`, {
     details: { path },
@@ -53,9 +53,8 @@ function seedOf(bytes: Uint8Array, path: string): Uint8Array {
 }
 
 function checkedCredentials(path: string): Uint8Array {
-  const bytes = readCredentialsFile(path);
-  const text = new TextDecoder().decode(bytes);
-  if (/-BEGIN NATS USER JWT-/.test(text) && /-BEGIN USER NKEY SEED-/.test(text)) return bytes;
+  const text = readCredentialsFile(path);
+  if (/-BEGIN NATS USER JWT-/.test(text) && /-BEGIN USER NKEY SEED-/.test(text)) return new TextEncoder().encode(text);
   throw new UsageError(`${path} holds no credentials as nsc writes them: a JWT and a seed`, {
     details: { path },
   });

@@ -1,8 +1,9 @@
 /** Reads the value of a request: JSON, or a form whose strings a schema converts. */
 
-import { Buffer, isUtf8 } from "node:buffer";
+import { Buffer } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import type { SchemaField } from "../../codec/json-schema/fields.ts";
+import { readUtf8 } from "../../codec/utf8.ts";
 import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
@@ -51,8 +52,7 @@ export function parseBody(
       "send JSON, or a form as application/x-www-form-urlencoded",
     );
   try {
-    if (!isUtf8(body)) throw new Error("it has other bytes");
-    const json = body.toString().replace(/^\ufeff/, "");
+    const json = readUtf8(body, "omit");
     const hasBody = json !== "" || type !== "";
     if (hasBody && !/json/i.test(type) && isStringTopic(topic) && !isJsonString(json))
       return { json: JSON.stringify(json), value: json };

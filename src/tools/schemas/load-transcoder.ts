@@ -2,6 +2,7 @@
 
 import { readFields } from "../../codec/json-schema/fields.ts";
 import { stringCodec } from "../../codec/string.ts";
+import { readUtf8 } from "../../codec/utf8.ts";
 import { codecNameOf } from "../../core/topic.ts";
 import type { SchemaText } from "../../plexus/network/description.ts";
 import { wrongArgument } from "../../util/checks/arguments.ts";
@@ -99,8 +100,7 @@ export const textTranscoders: ReadonlyMap<string, Transcoder> = new Map([
 
 /** Removes a byte order mark, which `JSON.parse` rejects. */
 export function jsonTextOf(payload: Uint8Array): string {
-  const text = stringCodec.decode(payload);
-  return text.charCodeAt(0) === 0xfeff ? text.slice(1) : text;
+  return readUtf8(payload, "omit");
 }
 
 function checkedJson(text: string): string {

@@ -1,13 +1,16 @@
-/**
- * Decodes a text file, and drops its byte order mark. The text is UTF-8 unless the mark says UTF-16,
- * which `>` writes in Windows PowerShell.
- */
-export function decodeFileText(bytes: Uint8Array): string {
-  return new TextDecoder(encodingOf(bytes)).decode(bytes);
-}
+import { UsageError } from "../errors.ts";
 
-export function encodingOf([first, second]: Uint8Array): string {
-  if (first === 0xff && second === 0xfe) return "utf-16le";
-  if (first === 0xfe && second === 0xff) return "utf-16be";
-  return "utf-8";
+const decoder = new TextDecoder("utf-8", { fatal: true });
+
+/**
+ * Decodes a text file, or a line of one. The decoder drops a leading byte order mark.
+ * @param name What the error calls the text, such as its path.
+ * @throws {UsageError} if it is not UTF-8. The error does not show the contents.
+ */
+export function decodeFileText(bytes: Uint8Array, name = "it"): string {
+  try {
+    return decoder.decode(bytes);
+  } catch (cause) {
+    throw new UsageError(`${name} is not UTF-8 text; save the file as UTF-8`, { cause });
+  }
 }

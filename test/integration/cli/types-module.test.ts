@@ -80,16 +80,20 @@ test.each(["typescript", "openapi", "json-schema"])("%s is written in ASCII", as
 });
 
 test.each([
-  ["UTF-8", (text: string) => `\ufeff${text}`],
-  ["UTF-16LE", utf16],
-  ["UTF-16BE", (text: string) => utf16(text).swap16()],
-])("a file in %s with a byte order mark keeps its schema", async (_, encode) => {
-  const written = await typesOf(sharedText, "json-schema");
-  const { stdout } = await typesOf(encode(written.stdout), "json-schema");
+  ["a byte order mark", `\ufeff${sharedText}`, "types.json"],
+  ["an extension in capitals", sharedText, "TYPES.JSON"],
+])("a file with %s keeps its schema", async (_, content, name) => {
+  const { stdout } = await typesOf(content, "json-schema", name);
   expect(JSON.parse(stdout)["x-plexo-types"][0].schema).toEqual(schema);
 });
 
-test("the error for a module in UTF-16 names the remedy", async () => {
-  const { stderr } = await typesOf(utf16("export {};"), "typescript", "wide.mjs");
-  expect(stderr).toContain("save the file as UTF-8");
+test.each([
+  ["wide.json", utf16(sharedText)],
+  ["wide.mjs", utf16("export {};")],
+  ["windows.json", Buffer.from(sharedText.replaceAll(/[^\0-ÿ]/gu, "a"), "latin1")],
+  ["windows.mjs", Buffer.from('export const unit = "°C";', "latin1")],
+])("%s, which is not UTF-8, is refused with the remedy", async (name, content) => {
+  const { stderr, exitCode } = await typesOf(content, "typescript", name);
+  expect(stderr).toContain(`${name}: it is not UTF-8 text; save the file as UTF-8`);
+  expect(exitCode).toBe(2);
 });

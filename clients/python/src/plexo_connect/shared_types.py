@@ -83,8 +83,10 @@ def _entry_of(neuron: Neuron[Any], **more: str | None) -> dict[str, object]:
 
 
 def _entry_for(path: str | Path, model: type[Any]) -> dict[str, Any]:
-    # Given bytes, the parser detects UTF-16 and a byte order mark.
-    file = json.loads(Path(path).read_bytes())
+    try:
+        file = json.loads(Path(path).read_bytes())
+    except UnicodeDecodeError as error:
+        raise ValueError(f"{path} is not UTF-8 text; save the file as UTF-8") from error
     entries: list[dict[str, Any]] = file.get(_MEMBER, []) if isinstance(file, dict) else []
     by_model = {_folded(entry["model"]): entry for entry in entries if "model" in entry}
     # The generator adds this suffix to a name that it imports, such as Field.

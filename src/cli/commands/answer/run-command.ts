@@ -12,6 +12,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import process from "node:process";
 import type { Writable } from "node:stream";
+import { decodeFileText } from "../../../util/text/file-text.ts";
 import { batchLineOf, findBatchFile } from "./batch-file.ts";
 
 export interface RunOptions {
@@ -53,7 +54,7 @@ export async function runCommand(
   if (byteCount > outputBytesMax) {
     throw new Error(`${file} has printed more than ${outputBytesMax} bytes`);
   }
-  if (end === 0) return Buffer.concat(chunks).toString();
+  if (end === 0) return decodeFileText(Buffer.concat(chunks), `the output of ${file}`);
   throw new Error(`${file} ended with ${end}`);
 }
 

@@ -1,8 +1,7 @@
 /** What a bridge needs for MQTT devices: room for their values, and the module of `--routes`. */
-import { resolve } from "node:path";
-import { pathToFileURL } from "node:url";
 import { type OpenOptions, UsageError } from "plexo";
 import { because } from "../../../util/text/failure-reason.ts";
+import { importFile } from "../../input/import-file.ts";
 
 /** A bridge keeps the values of all devices: as many as a subscriber holds of one type. */
 export const keptByBridge = { keysMax: 100_000, bytesMax: 134_217_728 } as const;
@@ -24,18 +23,10 @@ export async function loadRoutesFor(
 
 /** The transport checks the routes themselves. @throws {UsageError} */
 async function loadRoutes(file: string): Promise<readonly unknown[]> {
-  let module: { readonly default?: unknown };
-  try {
-    module = (await import(pathToFileURL(resolve(file)).href)) as typeof module;
-  } catch (cause) {
-    const hint = /\.[cm]?ts$/.test(file)
-      ? " (compile it to JavaScript, or use Node 22.18 or later)"
-      : "";
-    throw new UsageError(because(`the routes in ${file} cannot be loaded${hint}`, cause), {
-      cause,
-    });
-  }
-  if (Array.isArray(module.default)) return module.default as readonly unknown[];
+  const { default: routes } = await importFile(file).catch((cause: unknown) => {
+    throw new UsageError(because(`the routes in ${file} cannot be loaded`, cause), { cause });
+  });
+  if (Array.isArray(routes)) return routes as readonly unknown[];
   throw new UsageError(`${file} has no routes; write: export default [routeIn(…), routeOut(…)]`, {
     details: { file },
   });
