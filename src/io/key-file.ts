@@ -4,6 +4,7 @@ import { readSecretFile } from "./secret-file.ts";
 
 // Re-exported, so that bundlers for browsers have one file to leave out.
 export { createSecretFile, readPemFile, readSecretFile } from "./secret-file.ts";
+export { checkServerToken, readTokenFile } from "./token-file.ts";
 
 /**
  * Reads a hexadecimal key, as written by `plexo keygen --shared`. Errors never show the key.

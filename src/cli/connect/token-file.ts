@@ -1,8 +1,7 @@
 /** The tokens of `plexo console` and `plexo serve`. */
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { UsageError } from "plexo";
-import { createSecretFile, readSecretFile } from "../../io/key-file.ts";
+import { createSecretFile, readTokenFile } from "../../io/key-file.ts";
 import { report, type Shell } from "../shell.ts";
 
 export function randomToken(): string {
@@ -15,12 +14,7 @@ export function randomToken(): string {
  */
 export async function obtainToken(path: string): Promise<string> {
   if (!existsSync(path)) await createSecretFile(path, `${randomToken()}\n`);
-  const token = (await readSecretFile(path)).trim();
-  // It must fit into a header, and nothing limits the number of guesses.
-  if (/^[!-~]{16,1024}$/.test(token)) return token;
-  throw new UsageError(
-    `the token in ${path} must have at least 16 ASCII characters in UTF-8, and no space; delete the file to get a new one`,
-  );
+  return await readTokenFile(path, "server");
 }
 
 /** A lasting token is printed only on a terminal, because other output ends up in logs. */

@@ -1,7 +1,6 @@
 /** Opens a WebSocket client or server by its URL. */
 
 import { checkSockets } from "../../io/check-sockets.ts";
-import { UsageError } from "../../util/errors.ts";
 import { connectable, hasLogin, parseAuthority, schemeOf, urlError } from "../url.ts";
 import {
   asFile,
@@ -80,7 +79,7 @@ export async function openWebSocketUrl(
   const common = {
     ...options,
     ...others,
-    ...(tokenFile !== undefined && { token: await readToken(tokenFile) }),
+    ...(tokenFile !== undefined && { token: await readToken(tokenFile, isServer) }),
   };
   if (!isServer) {
     const { WebSocketGanglion } = await import("../websocket.ts");
@@ -102,13 +101,9 @@ export async function openWebSocketUrl(
   return new WebSocketServerGanglion(serverOptions);
 }
 
-export async function readToken(path: string): Promise<string> {
-  const token = (await readFile(path, true)).trim();
-  // UTF-16 without a byte order mark has zero bytes when read as UTF-8.
-  if (token !== "" && !/[\0\r\n]/.test(token)) return token;
-  throw new UsageError(`the token file ${path} must have one line of text, in UTF-8`, {
-    details: { path },
-  });
+async function readToken(path: string, isServer: boolean): Promise<string> {
+  const { readTokenFile } = await import("../../io/key-file.ts");
+  return await readTokenFile(path, isServer ? "server" : "client");
 }
 
 async function readFile(path: string, isSecret: boolean): Promise<string> {

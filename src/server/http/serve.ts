@@ -9,10 +9,9 @@ import {
   asNumber,
   readParameters,
 } from "../../ganglion/url-parameters.ts";
-import { readToken } from "../../ganglion/websocket/open-url.ts";
 import { isLoopback } from "../../ganglion/websocket/request-filter.ts";
 import { allHosts } from "../../io/address.ts";
-import { readSecretFile } from "../../io/key-file.ts";
+import { checkServerToken, readSecretFile, readTokenFile } from "../../io/key-file.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { UsageError } from "../../util/errors.ts";
 import { HttpGateway } from "./gateway.ts";
@@ -74,7 +73,7 @@ export async function serveHttp(
     ...options,
     ...others,
     ...(staleAfter !== undefined && { staleAfterMs: staleAfter }),
-    ...(tokenFile !== undefined && { token: await readToken(tokenFile) }),
+    ...(tokenFile !== undefined && { token: await readTokenFile(tokenFile, "server") }),
     ...(publishTokenFile !== undefined && {
       publishTokens: await readPublishTokens(publishTokenFile),
     }),
@@ -109,11 +108,12 @@ export async function readPublishTokens(path: string): Promise<Record<string, st
     new UsageError(`${what}; write one line "TOPIC TOKEN" for each device, in UTF-8`, {
       details: { path },
     });
-  for (const [index, line] of (await readSecretFile(path)).split("\n").entries()) {
+  for (const [index, line] of (await readSecretFile(path, "token")).split("\n").entries()) {
     const [topic = "", token, comment = "#"] = line.trim().split(/\s+/);
     if (topic === "" || topic.startsWith("#")) continue;
     if (!isTopic(topic) || token === undefined || token === "#" || !comment.startsWith("#"))
       throw malformed(`line ${index + 1} of ${path} is malformed`);
+    checkServerToken(token, `line ${index + 1} of ${path}`);
     tokens.set(topic, [...(tokens.get(topic) ?? []), token]);
   }
   if (tokens.size === 0) throw malformed(`${path} has no token`);

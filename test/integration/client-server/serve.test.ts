@@ -15,7 +15,7 @@ const Setpoint = new Neuron("Setpoint", brewery, Celsius.codec, { keep: "tank" }
 test("after a restart with lost acks, the log has each reading once, at its time", async () => {
   needs("POSIX signals");
   const file = makeFolder();
-  writeFileSync(file("tokens"), `${Celsius.name} sensor\n`, { mode: 0o600 });
+  writeFileSync(file("tokens"), `${Celsius.name} token-of-the-sensor\n`, { mode: 0o600 });
   const start = () =>
     startServe([
       "pair://127.0.0.1:0?bind",
@@ -42,7 +42,7 @@ test("after a restart with lost acks, the log has each reading once, at its time
   const page = await Wire.connect(first.socketUrl, { token: first.token });
   await page.command({ op: "subscribe", type: page.declare(Celsius) });
   await page.publish(page.declare(Setpoint, { isDurable: true }), reading("A", 7));
-  const before = await Wire.connect(first.socketUrl, { token: "sensor", session });
+  const before = await Wire.connect(first.socketUrl, { token: "token-of-the-sensor", session });
   before.declare(Celsius);
   before.socket.pause();
   for (let seq = 1; seq <= 200; seq++) send(before, "publish", seq);
@@ -52,7 +52,7 @@ test("after a restart with lost acks, the log has each reading once, at its time
   expect(await first.command.exitCode).toBe(0);
 
   const second = await start();
-  const after = await Wire.connect(second.socketUrl, { token: "sensor", session });
+  const after = await Wire.connect(second.socketUrl, { token: "token-of-the-sensor", session });
   const settled = Number(after.lines[0]["seq"]);
   before.socket.resume();
   expect(await before.closed).toBe(1001);
@@ -102,10 +102,10 @@ function writeTypes(path: string): void {
 test("a declared durable type holds for every client, and a refused value replaces nothing", async () => {
   const file = makeFolder();
   writeTypes(file("types.mjs"));
-  writeFileSync(file("tokens"), `${Setpoint.name} dial\n`, { mode: 0o600 });
+  writeFileSync(file("tokens"), `${Setpoint.name} token-of-the-dial\n`, { mode: 0o600 });
   const files = ["--types", file("types.mjs"), "--publish-token-file", file("tokens")];
   const served = await startServe(["pair://127.0.0.1:0?bind", ...files, "--store", file("store")]);
-  const dial = await Wire.connect(served.socketUrl, { token: "dial" });
+  const dial = await Wire.connect(served.socketUrl, { token: "token-of-the-dial" });
   const type = dial.declare(Setpoint);
   await dial.publish(type, reading("A", 12));
   await dial.publish(dial.declare(Setpoint, { keep: undefined }), reading("B", 12));

@@ -91,7 +91,8 @@ test("`plexo bridge` serves its topics, and a device publishes by GET with its o
   const fileOf = (name, text) => (
     writeFileSync(join(folder, name), text, { mode: 0o600 }), encodeURIComponent(join(folder, name))
   );
-  const tokens = `tokenFile=${fileOf("all", "admin\n")}&publishTokenFile=${fileOf("devices", `\ufeff${Temperature.name} probe\r\n${Pour.asked.name}\ttap\r\n`)}`;
+  const [admin, probe, tap] = ["admin", "probe", "tap"].map((name) => name.padEnd(16, "0"));
+  const tokens = `tokenFile=${fileOf("all", `${admin}\n`)}&publishTokenFile=${fileOf("devices", `\ufeff${Temperature.name} ${probe}\r\n${Pour.asked.name}\t${tap}\r\n`)}`;
   const pair = await openGanglion("pair://127.0.0.1:0?bind");
   const program = plexusOf("cellar", [pair]);
   const state = program.state(Temperature);
@@ -109,15 +110,15 @@ test("`plexo bridge` serves its topics, and a device publishes by GET with its o
   );
   const get = (query, options) =>
     call(`/topics/${Temperature.name}?tank=A&degrees=${query}`, options);
-  await expect.poll(() => get("4.5&token=probe").then(({ status }) => status, String)).toBe(202);
+  await expect.poll(() => get(`4.5&token=${probe}`).then(({ status }) => status, String)).toBe(202);
   const refusals = [
     await get("1"),
-    await get("2&token=admin"),
-    await get("3", bearer("admin")),
-    await get("4&token=tap"),
-    await call(`/state/${Temperature.name}`, bearer("probe")),
-    await call(`/ask/${Pour.asked.name}`, { ...bearer("tap"), body: { litres: 1 } }),
-    await call(`/topics/${Bubble.name}`, { ...bearer("admin"), body: { count: 1 } }),
+    await get(`2&token=${admin}`),
+    await get("3", bearer(admin)),
+    await get(`4&token=${tap}`),
+    await call(`/state/${Temperature.name}`, bearer(probe)),
+    await call(`/ask/${Pour.asked.name}`, { ...bearer(tap), body: { litres: 1 } }),
+    await call(`/topics/${Bubble.name}`, { ...bearer(admin), body: { count: 1 } }),
   ];
   expect(refusals.map(({ status }) => status)).toEqual([401, 403, 403, 403, 403, 403, 404]);
   await expect.poll(() => state.get("A")).toEqual({ tank: "A", degrees: 4.5 });

@@ -27,12 +27,13 @@ function tokenFileOf(text: string): string {
 
 test("two devices of a topic have their own tokens, get 200 on request, and cannot withdraw", async () => {
   const { name } = Temperature;
-  const file = tokenFileOf(`# cellar\n${name} one # the left tank\n\n${name} two\n`);
+  const [one, two] = ["token-of-the-left-tank", "token-of-the-right-tank"];
+  const file = tokenFileOf(`# cellar\n${name} ${one} # the left tank\n\n${name} ${two}\n`);
   const { call, state } = await openWithState({ publishByGet: [name] }, file);
-  expect((await call(`${topicPath}?token=one&status=200`, { body })).status).toBe(200);
-  expect((await call(`${topicPath}?token=two&status=200&tank=B&degrees=2`)).status).toBe(200);
-  expect((await call(`${topicPath}?token=one&status=200`, { body: {} })).status).toBe(422);
-  expect((await call(`${statePath}/A?token=one`, { method: "DELETE" })).status).toBe(403);
+  expect((await call(`${topicPath}?token=${one}&status=200`, { body })).status).toBe(200);
+  expect((await call(`${topicPath}?token=${two}&status=200&tank=B&degrees=2`)).status).toBe(200);
+  expect((await call(`${topicPath}?token=${one}&status=200`, { body: {} })).status).toBe(422);
+  expect((await call(`${statePath}/A?token=${one}`, { method: "DELETE" })).status).toBe(403);
   await expect.poll(() => [...state.keys()]).toEqual(["A", "B"]);
   expect((await call(`${statePath}/B`)).json.value).toEqual({ tank: "B", degrees: 2 });
 });
@@ -41,6 +42,14 @@ test("a malformed line of a token file is named by its number, without its text"
   await expect(openSite({}, tokenFileOf("# cellar\ns3cret\n"))).rejects.toThrow(
     /^(?!.*s3cret)line 2 of/,
   );
+});
+
+test("a short token is refused in both kinds of file, without its text", async () => {
+  await expect(openSite({}, tokenFileOf(`${Temperature.name} s3cret\n`))).rejects.toThrow(
+    /^(?!.*s3cret)the token in line 1 of .* at least 16/,
+  );
+  const query = tokenFileOf("s3cret\n").replace("publishTokenFile", "tokenFile");
+  await expect(openSite({}, query)).rejects.toThrow(/^(?!.*s3cret)the token in .* at least 16/);
 });
 
 test("a page of a listed origin may send its cookie, and a reader cannot withdraw", async () => {

@@ -70,6 +70,13 @@ describe("a token file", () => {
     const opening = open(`ws://127.0.0.1:0?bind&${tokenFileWith(content)}`);
     await expect(opening).rejects.toThrow("must have one line of text, in UTF-8");
   });
+
+  test("with a short token is refused by a server, and accepted by a client", async () => {
+    const file = tokenFileWith("1234\n");
+    await expect(open(`ws://127.0.0.1:0?bind&${file}`)).rejects.toThrow("at least 16");
+    const { url } = await open("ws://127.0.0.1:0?bind", { token: "1234" });
+    expect(await statusAt(`${url}?${file}`)).toMatchObject({ state: "connected" });
+  });
 });
 
 test("a wss client connects only if it trusts the certificate", async () => {
