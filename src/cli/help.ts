@@ -201,11 +201,11 @@ JSON object or array without any ", use ' instead: that works in every shell.
 Arguments are checked first: if one is invalid, send exits with 2 and sends
 nothing.
 
-Lines are UTF-8, or UTF-16 with a byte order mark. They end in LF or CRLF, and
-have at most ${lineBytesMax / 1024 / 1024} MiB. At an invalid line send names it and exits with 1. The
-lines before it are sent. Multi-line JSON must be put on one line: jq -c . makes
-one message of it, and jq -c ".[]" makes one of each item of a list. For a table
-from a spreadsheet, saved as CSV, mlr --icsv --ojsonl cat makes one of each row.
+Lines are UTF-8, and end in LF or CRLF. An indented JSON value is one message,
+also if it is a list; jq -c ".[]" makes one of each item. A line or a value
+has at most ${lineBytesMax / 1024 / 1024} MiB. At an invalid line send names it and exits with 1. The
+lines before it are sent. For a table from a spreadsheet, saved as CSV,
+mlr --icsv --ojsonl cat makes a message of each row.
 
 The first message waits for a receiver, as long as --wait says. Over pub/sub a
 receiver is a subscriber that asked for the topic. NATS does not report its

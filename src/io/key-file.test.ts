@@ -19,15 +19,20 @@ function keyFile(text: string | Uint8Array, mode = 0o600): string {
 }
 
 describe("readKeyFile", () => {
-  test.each([digits, `${digits.toUpperCase()}\n`, ` ${digits}\r\n`, `\ufeff${digits}`])("reads %j", async (text) => {
-    const key = await readKeyFile(keyFile(text));
-    expect(key).toHaveLength(32);
-    expect([...key.subarray(0, 2)]).toEqual([0, 255]);
-  });
+  test.each([digits, `${digits.toUpperCase()}\n`, ` ${digits}\r\n`, `\ufeff${digits}`])(
+    "reads %j",
+    async (text) => {
+      const key = await readKeyFile(keyFile(text));
+      expect(key).toHaveLength(32);
+      expect([...key.subarray(0, 2)]).toEqual([0, 255]);
+    },
+  );
 
   test("refuses UTF-16 with the cure", async () => {
     const path = keyFile(Buffer.from(`\ufeff${digits}\r\n`, "utf16le"));
-    await expect(readKeyFile(path)).rejects.toThrow(`${path} is not UTF-8 text; save the file as UTF-8`);
+    await expect(readKeyFile(path)).rejects.toThrow(
+      `${path} is not UTF-8 text; save the file as UTF-8`,
+    );
   });
 
   test.each([0o640, 0o604, 0o660, 0o601])(

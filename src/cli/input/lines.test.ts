@@ -33,7 +33,9 @@ describe("LineSplitter", () => {
   });
 
   test("lines that end in carriage returns alone are refused with the cure", () => {
-    expect(() => textsOf("Pils\rStout\r")).toThrow(/^line 1: its lines end in carriage returns alone; .*tr /);
+    expect(() => textsOf("Pils\rStout\r")).toThrow(
+      /^line 1: its lines end in carriage returns alone; .*tr /,
+    );
   });
 
   test.each([

@@ -2,6 +2,7 @@
 import type { Readable } from "node:stream";
 import { CodecError, UsageError } from "plexo";
 import type { PayloadReader } from "../payload/payload-text.ts";
+import { IndentedValue } from "./indented-value.ts";
 import { lineError, readLines } from "./lines.ts";
 
 export interface Message {
@@ -40,11 +41,14 @@ function readArgument(text: string, readPayload: PayloadReader): Uint8Array | un
   try {
     return readPayload(text);
   } catch (error) {
-    const isNotJson = error instanceof CodecError && error.cause instanceof SyntaxError;
-    const json = isNotJson ? withDoubleQuotes(text) : undefined;
+    const json = isNotJson(error) ? withDoubleQuotes(text) : undefined;
     if (json === undefined) throw error;
     return readPayload(json);
   }
+}
+
+function isNotJson(error: unknown): boolean {
+  return error instanceof CodecError && error.cause instanceof SyntaxError;
 }
 
 /**
@@ -85,7 +89,7 @@ function describeError({ message, cause }: CodecError): string {
 }
 
 /**
- * Yields one message for each line, as soon as the line is complete.
+ * Yields one message for each line or indented JSON value, as soon as it is complete.
  * @throws {CodecError} if one does not fit its codec. @throws {TransportError} if `stream` cannot be read.
  */
 export async function* inputOfLines(
@@ -93,13 +97,35 @@ export async function* inputOfLines(
   readPayload: PayloadReader,
   signal: AbortSignal,
 ): AsyncGenerator<Message> {
-  for await (const { number, text } of readLines(stream, signal)) {
-    let payload: Uint8Array | undefined;
-    try {
-      payload = readPayload(text);
-    } catch (cause) {
-      throw cause instanceof CodecError ? lineError(number, cause.message, cause) : cause;
+  let value: IndentedValue | undefined;
+  for await (const line of readLines(stream, signal)) {
+    if (value === undefined) {
+      let payload: Uint8Array | undefined;
+      try {
+        payload = readPayload(line.text);
+      } catch (cause) {
+        if (!(cause instanceof CodecError)) throw cause;
+        if (!isNotJson(cause) || !/^\s*[[{]/.test(line.text))
+          throw lineError(line.number, cause.message, cause);
+        value = new IndentedValue(line);
+      }
+      if (payload !== undefined) yield { place: `line ${line.number}`, payload };
+    } else value.add(line);
+    if (value?.isOpen === false) {
+      yield* messageOf(value, readPayload);
+      value = undefined;
     }
-    if (payload !== undefined) yield { place: `line ${number}`, payload };
+  }
+  if (value !== undefined) yield* messageOf(value, readPayload);
+}
+
+function* messageOf(value: IndentedValue, readPayload: PayloadReader): Generator<Message> {
+  const { place, text, firstNumber } = value;
+  try {
+    const payload = readPayload(text);
+    if (payload !== undefined) yield { place, payload };
+  } catch (cause) {
+    if (!(cause instanceof CodecError)) throw cause;
+    throw new CodecError(`${place}: ${cause.message}`, { cause, details: { line: firstNumber } });
   }
 }

@@ -2,11 +2,11 @@ import { expect, test } from "vitest";
 import { payloadReaderOf } from "./payload-text.ts";
 
 test.each([
-  ["{", /does not end on this line.*jq -c \./],
+  ["{", /is incomplete/],
   ['  "a": 1,', /more than one value|comma/],
-  ["[", /does not end on this line.*jq -c "\.\[\]" each item/],
-  ['{"a": 1,', /does not end on this line/],
-  ['{"a": "b', /does not end on this line/],
+  ["[", /is incomplete/],
+  ['{"a": 1,', /is incomplete/],
+  ['{"a": "b', /is incomplete/],
   ['{"a":1}{"a":2}', /more than one value.*jq -c \./],
   ['{"a":1}, {"a":2}', /more than one value.*a line of its own, without commas/],
   ['"tank","celsius"', /more than one value.*mlr --icsv/],

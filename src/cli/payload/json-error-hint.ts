@@ -15,7 +15,7 @@ export function explainJsonError(line: string, parserError: string): string {
     return explainSurplus(text, text.slice(position).trimStart());
   }
   if (/ at position |end of JSON/.test(parserError) && position >= text.length) {
-    return `the value does not end on this line, and each message needs one line; ${remedyOf(text)}`;
+    return "the value is incomplete; it lacks a closing quote or bracket";
   }
   if (!/^\s*(?:["\d{[]|-\d|(?:true|false|null)\b)/.test(text)) {
     const isQuoted = otherQuotes.test(text.trimStart().charAt(0));
@@ -47,12 +47,5 @@ function explainSurplus(text: string, surplus: string): string {
     const remedy = isTable ? tableAdvice : "give each a line of its own, without commas between";
     return `more than one value on this line; ${remedy}`;
   }
-  return `more than one value on this line; ${remedyOf("")}`;
-}
-
-function remedyOf(text: string): string {
-  const remedy = "jq -c . writes each value on a line of its own";
-  return text.trimStart().startsWith("[")
-    ? `${remedy}, and jq -c ".[]" each item of a list`
-    : remedy;
+  return "more than one value on this line; jq -c . writes each value on a line of its own";
 }

@@ -54,7 +54,8 @@ function seedOf(text: string, path: string): Uint8Array {
 
 function checkedCredentials(path: string): Uint8Array {
   const text = readCredentialsFile(path);
-  if (/-BEGIN NATS USER JWT-/.test(text) && /-BEGIN USER NKEY SEED-/.test(text)) return new TextEncoder().encode(text);
+  if (/-BEGIN NATS USER JWT-/.test(text) && /-BEGIN USER NKEY SEED-/.test(text))
+    return new TextEncoder().encode(text);
   throw new UsageError(`${path} holds no credentials as nsc writes them: a JWT and a seed`, {
     details: { path },
   });

@@ -9,6 +9,7 @@ import type { Session } from "../../../server/clients/sessions.ts";
 import { isObject } from "../../../util/checks/is-object.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import { report, type Shell } from "../../shell.ts";
+import { pathBesideLog } from "./path-beside-log.ts";
 
 /** After a crash, the file is that of an earlier run. Its numbers are then too low, which loses nothing. */
 export async function readSessions(logPath: string, shell: Shell): Promise<Session[]> {
@@ -38,7 +39,7 @@ export async function writeSessions(
 }
 
 function pathOf(logPath: string): string {
-  return `${logPath.replace(/\.mcap$/, "")}.clients.json`;
+  return pathBesideLog(logPath, ".clients.json");
 }
 
 function isSession(value: unknown): value is Session {

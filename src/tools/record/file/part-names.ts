@@ -10,6 +10,6 @@ export function partPath(path: string, number: number): string {
 
 /** The inverse of `partPath`; undefined if `path` does not name a part. */
 export function parsePartPath(path: string): { stem: string; number: number } | undefined {
-  const [, stem, digits] = /^(.*)\.part-(\d{6,15})\.mcap$/s.exec(path) ?? [];
+  const [, stem, digits] = /^(.*)\.part-(\d{6,15})\.mcap$/is.exec(path) ?? [];
   return stem === undefined ? undefined : { stem, number: Number(digits) };
 }

@@ -1,4 +1,5 @@
 /** The file of last values beside a log; see docs/protocols/last-values.md. */
+
 import { Buffer } from "node:buffer";
 import { createReadStream } from "node:fs";
 import { writeFile } from "node:fs/promises";
@@ -11,6 +12,7 @@ import { renameRetrying } from "../../../../io/rename.ts";
 import type { KeptDescription } from "../../../../plexus/network/description.ts";
 import type { Removal } from "../../../../server/catalog/last-values.ts";
 import { obtain } from "../../../../util/collections/obtain.ts";
+import { pathBesideLog } from "../path-beside-log.ts";
 import { jsonPiecesOf, parseJsonPieces } from "./json-pieces.ts";
 import type { LastValue } from "./table.ts";
 
@@ -39,7 +41,7 @@ interface Stored extends Omit<Saved, "values"> {
 }
 
 export function savedPathOf(logPath: string): string {
-  return `${logPath.replace(/\.mcap$/, "")}.last.json.gz`;
+  return pathBesideLog(logPath, ".last.json.gz");
 }
 
 /** @returns Undefined if there is no file. @throws (rejects) if it is damaged, or has another version. */
