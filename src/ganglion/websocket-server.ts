@@ -10,13 +10,14 @@ import { closeWithin } from "../core/linger.ts";
 import { metadataOf } from "../core/metadata-fields.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
+import { mayRead, roleOf } from "../core/rights.ts";
 import type { Talk } from "../core/talk.ts";
 import { isPattern, isTopic, type TopicPattern } from "../core/topic.ts";
 import { allHosts, formatAddress, type TcpAddress } from "../io/address.ts";
 import { systemClock } from "../io/clock.ts";
 import { WebSocketListener } from "../io/websocket-listener.ts";
 import { decodeFields } from "../protocol/compact/fields.ts";
-import { isCopy, isOfCall, roleOnly } from "../protocol/requests/call-mark.ts";
+import { isCopy, roleOnly } from "../protocol/requests/call-mark.ts";
 import { closeCodes, subprotocol } from "../protocol/websocket/handshake.ts";
 import {
   frameBytesFull,
@@ -366,7 +367,7 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
   /** Sends the copy of a request or a reply to the trusted subscribers, except `peers`. */
   #publishCopy(synapse: ServerSynapse<User>, impulse: Impulse, peers: readonly string[]): void {
     const recipients = this.#subscribersOf(synapse.topic, synapse).filter(
-      ({ grant, name }) => grant.isTrusted && !peers.includes(name),
+      ({ grant, name }) => mayRead(grant, roleOf(impulse)) && !peers.includes(name),
     );
     this.#offerTo(recipients, synapse, impulse, this.#forwardPatience)?.catch(() => {});
   }
@@ -460,10 +461,12 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
 /** Requests and replies of others go only to trusted clients, and to those that may handle them. */
 function recipientsAmong<User>(
   subscribers: readonly ClientSession<User>[],
-  { call, topic }: Impulse,
+  impulse: Impulse,
 ): readonly ClientSession<User>[] {
-  if (!isOfCall(call)) return subscribers;
+  const role = roleOf(impulse);
+  if (role === "message") return subscribers;
+  const { call, topic } = impulse;
   return subscribers.filter(
-    ({ grant }) => grant.isTrusted || (!isCopy(call) && grant.requests.has(topic)),
+    ({ grant }) => mayRead(grant, role) || (!isCopy(call) && grant.requests.has(topic)),
   );
 }

@@ -47,6 +47,8 @@ export class PlexusSynapse extends Synapse {
    * kept.
    */
   kept: Neuron | undefined;
+  /** Set by a server, whose states may have only a reader's word that the type is kept. */
+  isKeptByProgram: (() => boolean) | undefined;
   history: SenderHistory | undefined;
   /** True while it serves values from a store. */
   isRestored = false;

@@ -33,6 +33,8 @@ export class Replicas {
   /** The first holds the first replica of every topic, and so on. They are nested, to leave the program's states alone. */
   readonly #holders = new Map<number, Plexus>();
   readonly #byTopic = new Map<string, Replica[]>();
+  /** The topics that the server or a program declares as kept, and not only a reader. */
+  readonly #keptTopics = new Set<string>();
   readonly #declaredVerdicts = new Map<string, Promise<Verdicts>>();
 
   /** The table of a plexus. It exists until its last entrance has called `leave`. */
@@ -76,6 +78,7 @@ export class Replicas {
    * @param last The gateway's replica so far. It stays if possible, because only it has the values of senders that have gone.
    */
   forGateway(topic: string, keep: Keep, last: Replica | undefined): Replica {
+    this.confirmKept(topic);
     if (last?.hasKeys) {
       if (!last.hasClients && last.gatewayCount === 1) last.keep = keep;
       if (keep === last.keep || keep === computedKeys) return last;
@@ -87,6 +90,11 @@ export class Replicas {
     replica.gatewayCount += 1;
     if (last !== undefined) last.gatewayCount -= 1;
     return replica;
+  }
+
+  /** From now on, the replicas of a topic also take a plain client's message that asks for a reply. */
+  confirmKept(topic: string): void {
+    this.#keptTopics.add(topic);
   }
 
   /** The verdicts for a type that the server declares. */
@@ -124,6 +132,7 @@ export class Replicas {
       this.#plexus.infuse(created);
       return created;
     });
+    holder.internals.obtainSynapse(topic).isKeptByProgram = () => this.#keptTopics.has(topic);
     const replica = new Replica(holder, topic, keep);
     replicas[index] = replica;
     return replica;

@@ -3,7 +3,7 @@ import { openRecording } from "plexo/record";
 import { expect, test } from "vitest";
 import { batchLines, writeBatch } from "../../../test/support/console/batch.ts";
 import { openHistory, startMs, topic } from "../../../test/support/console/events.ts";
-import { trustedReader } from "../catalog/rights.ts";
+import { trustedReader } from "../../core/rights.ts";
 import { Downloads } from "./downloads.ts";
 
 const downloadsOf = (source) =>

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { MonitorEvent } from "plexo/monitor";
 import type { Recording } from "plexo/record";
-import { mayRead, type Reader } from "../catalog/rights.ts";
+import { mayRead, type Reader } from "../../core/rights.ts";
 import type { DownloadRequest } from "./api.ts";
 import { downloadProblemOf } from "./calls.ts";
 import { safeNameOf, stampOf } from "./file-names.ts";
@@ -160,7 +160,7 @@ function sourceFor(reader: Reader, source: DownloadSource): DownloadSource {
     async *events(topics, plot) {
       const pauses = new Pauses();
       for await (const event of source.events(topics, plot)) {
-        if (mayRead(reader, event)) yield event;
+        if (event.kind !== "message" || mayRead(reader, event.role)) yield event;
         else if (pauses.isDue) await pauses.pause();
       }
     },

@@ -4,13 +4,13 @@
  * A stream repeats an entry whose schema arrives late.
  */
 import type { ServerResponse } from "node:http";
+import { mayRead } from "../../core/rights.ts";
 import type { StateEntry } from "../../core/state.ts";
 import { isPattern, matches, type TopicPattern } from "../../core/topic.ts";
 import type { Grant } from "../../ganglion/websocket/permissions.ts";
 import type { LossEvent, MessageEvent } from "../../tools/monitor/events.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { holdBursts } from "../catalog/burst-cache.ts";
-import { mayRead } from "../catalog/rights.ts";
 import { valueJsonOf } from "../catalog/served-type.ts";
 import { EventFeed, type LoggedEvent } from "./event-feed.ts";
 import { EventStream, eventOf, type PendingEvent, type ServerEvent } from "./event-stream.ts";
@@ -95,7 +95,7 @@ export class EventStreams {
     if (this.isUnused) return;
     if (event.kind === "loss") return this.#receiveLoss(event);
     if (this.#view.states.has(event.topic)) return;
-    const feeds = this.#feedsOf(event.topic).filter(({ grant }) => mayRead(grant, event));
+    const feeds = this.#feedsOf(event.topic).filter(({ grant }) => mayRead(grant, event.role));
     if (feeds.length === 0) return;
     const logged = this.#loggedMessage({ ...event, payload: new Uint8Array(event.payload) });
     let decoded: ReturnType<PendingEvent> | undefined;

@@ -1,7 +1,7 @@
 /** What all queries read: the history, the network if there is one, and the time. */
 import type { Network, NetworkType } from "plexo/network";
+import { type Reader, trustedReader } from "../../../core/rights.ts";
 import type { Catalog } from "../../catalog/catalog.ts";
-import { type Reader, trustedReader } from "../../catalog/rights.ts";
 import type { History } from "../history/index.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import { OfflineTypes } from "./offline-types.ts";
