@@ -61,6 +61,7 @@ test("indentation never changes the values", async () => {
 });
 
 test.each([
+  ["{bad\n", /^line 1: not JSON/],
   ['{"a":1\n{"a":2}\n', /^lines 1 to 2: not JSON/],
   ['{"a":\n{"a":2}\n{"a":3}\n', /^lines 1 to 3: not JSON/],
   ['{"a":"b\n', /^line 1: not JSON: the value is incomplete/],

@@ -1,6 +1,7 @@
 /** Reads the messages to send from command-line arguments or from standard input. */
 import type { Readable } from "node:stream";
 import { CodecError, UsageError } from "plexo";
+import { endsTooEarly } from "../payload/json-error-hint.ts";
 import type { PayloadReader } from "../payload/payload-text.ts";
 import { IndentedValue } from "./indented-value.ts";
 import { lineError, readLines } from "./lines.ts";
@@ -41,14 +42,11 @@ function readArgument(text: string, readPayload: PayloadReader): Uint8Array | un
   try {
     return readPayload(text);
   } catch (error) {
-    const json = isNotJson(error) ? withDoubleQuotes(text) : undefined;
+    const isNotJson = error instanceof CodecError && error.cause instanceof SyntaxError;
+    const json = isNotJson ? withDoubleQuotes(text) : undefined;
     if (json === undefined) throw error;
     return readPayload(json);
   }
-}
-
-function isNotJson(error: unknown): boolean {
-  return error instanceof CodecError && error.cause instanceof SyntaxError;
 }
 
 /**
@@ -105,8 +103,9 @@ export async function* inputOfLines(
         payload = readPayload(line.text);
       } catch (cause) {
         if (!(cause instanceof CodecError)) throw cause;
-        if (!isNotJson(cause) || !/^\s*[[{]/.test(line.text))
-          throw lineError(line.number, cause.message, cause);
+        const mayContinue =
+          cause.cause instanceof SyntaxError && endsTooEarly(line.text, cause.cause.message);
+        if (!mayContinue) throw lineError(line.number, cause.message, cause);
         value = new IndentedValue(line);
       }
       if (payload !== undefined) yield { place: `line ${line.number}`, payload };

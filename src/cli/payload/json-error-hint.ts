@@ -9,12 +9,11 @@ const otherQuotes = /['\u2018-\u201f\u00ab\u00bb]/;
  */
 export function explainJsonError(line: string, parserError: string): string {
   const text = line.trimEnd();
-  // V8 names no position when the text ends too early.
-  const position = Number(/ at position (\d+)/.exec(parserError)?.[1] ?? text.length);
+  const position = positionOf(text, parserError);
   if (/after JSON at/.test(parserError)) {
     return explainSurplus(text, text.slice(position).trimStart());
   }
-  if (/ at position |end of JSON/.test(parserError) && position >= text.length) {
+  if (endsTooEarly(text, parserError)) {
     return "the value is incomplete; it lacks a closing quote or bracket";
   }
   if (!/^\s*(?:["\d{[]|-\d|(?:true|false|null)\b)/.test(text)) {
@@ -29,6 +28,19 @@ export function explainJsonError(line: string, parserError: string): string {
   }
   const isName = before === "{" || before === ",";
   return isName || otherQuotes.test(found) ? `${parserError}; ${quotesAdvice}` : parserError;
+}
+
+/** Whether the parser has found no mistake before the end of the line. */
+export function endsTooEarly(line: string, parserError: string): boolean {
+  const text = line.trimEnd();
+  return (
+    / at position |end of JSON/.test(parserError) && positionOf(text, parserError) >= text.length
+  );
+}
+
+/** V8 names no position when the text ends too early. */
+function positionOf(text: string, parserError: string): number {
+  return Number(/ at position (\d+)/.exec(parserError)?.[1] ?? text.length);
 }
 
 const quotesAdvice =
