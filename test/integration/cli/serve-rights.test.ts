@@ -5,10 +5,11 @@ import { expect, test } from "vitest";
 import {
   all,
   amounts,
-  each,
   kindsIn,
   kindsOf,
   Login,
+  onEachRoute,
+  onEachSubscription,
   Price,
   publishToken,
   questions,
@@ -54,9 +55,9 @@ test.each(["the live history", "the log", "the log of an earlier run"])(
       })
       .toEqual([
         [all, all, all, ["reading"], all, ["reading"]],
-        Array(6).fill(["reading"]),
-        Array(6).fill([]),
-        Array(6).fill([]),
+        onEachSubscription(["reading"]),
+        onEachSubscription([]),
+        onEachSubscription([]),
       ]);
     await expect
       .poll(async () => {
@@ -70,14 +71,14 @@ test.each(["the live history", "the log", "the log of an earlier run"])(
     }
 
     const [full, reader, ...refused] = holders().map((each) => routesOf(each, path));
-    const withReplies = each(full.withCalls, expect.arrayContaining(["reply"]));
+    const withReplies = onEachRoute(full.withCalls, expect.arrayContaining(["reply"]));
     await expect.poll(() => kindsOf(full.withCalls), { timeout: 30_000 }).toEqual(withReplies);
-    expect(await kindsOf(reader.withCalls)).toEqual(each(reader.withCalls, ["reading"]));
+    expect(await kindsOf(reader.withCalls)).toEqual(onEachRoute(reader.withCalls, ["reading"]));
     const withoutCalls = expect.toBeOneOf([[], ["reading"]]);
-    expect(await kindsOf(reader.others)).toEqual(each(reader.others, withoutCalls));
+    expect(await kindsOf(reader.others)).toEqual(onEachRoute(reader.others, withoutCalls));
     for (const { withCalls, others } of refused) {
       const routes = { ...withCalls, ...others };
-      expect(await kindsOf(routes)).toEqual(each(routes, []));
+      expect(await kindsOf(routes)).toEqual(onEachRoute(routes, []));
     }
   },
 );

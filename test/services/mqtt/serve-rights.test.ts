@@ -13,11 +13,11 @@ test.each([
     "a type that a program keeps takes a message with a response topic",
     expectKeptTypeTakesRequests,
   ],
-])("%s", { timeout: 120_000 }, async (_, scene) => {
+])("%s", { timeout: 120_000 }, async (_, expectResult) => {
   const { url } = await startMosquitto();
   const { client } = await plainClient(url);
   const properties = { responseTopic: "replies/plain" };
-  await scene(url, (topic, payload) =>
+  await expectResult(url, (topic, payload) =>
     client.publishAsync(topic.replaceAll(".", "/"), payload, { qos: 1, properties }),
   );
 });

@@ -4,9 +4,10 @@ import { openGanglion, PermanentError } from "plexo";
 import { expect, onTestFinished, test } from "vitest";
 import {
   amounts,
-  each,
   kindsIn,
   kindsOf,
+  onEachRoute,
+  onEachSubscription,
   Price,
   routesOf,
   subscribe,
@@ -22,11 +23,11 @@ import { startServer } from "./server.ts";
 test.each([
   ["no route gives the read token a plain client's request", expectRequestsWithheld],
   ["a type that a program keeps takes a message with a reply subject", expectKeptTypeTakesRequests],
-])("%s", { timeout: 120_000 }, async (_, scene) => {
+])("%s", { timeout: 120_000 }, async (_, expectResult) => {
   const { address } = await startServer();
   const client = await connect({ servers: address });
   onTestFinished(() => client.close());
-  await scene(`nats://${address}`, async (topic, payload) => {
+  await expectResult(`nats://${address}`, async (topic, payload) => {
     client.publish(topic, payload, { reply: "_INBOX.plain" });
     await client.flush();
   });
@@ -45,7 +46,7 @@ test("a server without the stream gives the read token the readings that are pub
       await sensor.transmit(Price.answered, { amount: amounts.reading });
       return Object.values(reader).map(kindsIn);
     })
-    .toEqual(Array(6).fill(["reading"]));
+    .toEqual(onEachSubscription(["reading"]));
 });
 
 test("the cause of a dead letter stays on the broker", { timeout: 120_000 }, async () => {
@@ -80,5 +81,5 @@ test("the cause of a dead letter stays on the broker", { timeout: 120_000 }, asy
     .toEqual([["reply"], ["reading"]]);
   const { withCalls, others } = routesOf(served.reader, path, [{ name: topic }, Price.answered]);
   const routes = { ...withCalls, ...others };
-  expect(await kindsOf(routes)).toEqual(each(routes, expect.toBeOneOf([[], ["reading"]])));
+  expect(await kindsOf(routes)).toEqual(onEachRoute(routes, expect.toBeOneOf([[], ["reading"]])));
 });

@@ -9,9 +9,13 @@ import { WebSocketGanglion } from "plexo/websocket";
 import { onTestFinished } from "vitest";
 import * as z from "zod";
 import { quietPlexus } from "../wired.ts";
+import type { startServe } from "./running-serve.ts";
+
+type Served = Awaited<ReturnType<typeof startServe>>["reader"];
+type Routes = Record<string, () => string | Promise<string>>;
 
 const codec = jsonCodec(z.object({ amount: z.number() }));
-export const typeOf = (name, options = {}) => new Neuron(name, "shop", codec, options);
+export const typeOf = (name: string, options = {}) => new Neuron(name, "shop", codec, options);
 export const Login = new Question(typeOf("Login"), typeOf("Session"));
 // This type carries both readings and replies.
 export const Price = new Question(typeOf("GetPrice"), typeOf("Price"));
@@ -21,7 +25,7 @@ export const questions = [Login, Price, Stock];
 const types = questions.flatMap(({ asked, answered }) => [asked, answered]);
 export const amounts = { reading: 717.25, request: 727.25, reply: 737.25 };
 export const stock = 747.25;
-export const all = Object.keys(amounts);
+export const all = ["reading", "request", "reply"] as const;
 export const publishToken = "0123456789abcdef0123456789abcdef";
 
 export const kindsIn = (text: string) => all.filter((kind) => text.includes(`${amounts[kind]}`));
@@ -41,21 +45,25 @@ function unzipped(zip: Buffer): string {
 }
 
 /** Each route returns the text of all that it has for all types. */
-export function routesOf(served, path, readTypes = types) {
-  const forTypes = (read) => async () => {
+export function routesOf(
+  served: Served,
+  path: (name: string) => string,
+  readTypes: readonly { name: string }[] = types,
+) {
+  const forTypes = (read: (topic: string) => Promise<string>) => async () => {
     const texts: string[] = [];
     for (const { name } of readTypes) texts.push(await read(name));
     return texts.join();
   };
-  const get = async (url, body?) => (await served.request(url, body)).text();
-  const query = (name, inputOf) =>
+  const get = async (url: string, body?: unknown) => (await served.request(url, body)).text();
+  const query = (name: string, inputOf: (topic: string) => object) =>
     forTypes((topic) => get("/api", [{ name, input: inputOf(topic) }]));
-  const download = async (request) => {
+  const download = async (request: Record<string, unknown>) => {
     const response = await served.request("/download", request);
     if (!response.ok) return await response.text();
     const bytes = Buffer.from(await response.arrayBuffer());
-    if (request.format === "csv") return bytes.toString();
-    if (request.format === "xlsx") return unzipped(bytes);
+    if (request["format"] === "csv") return bytes.toString();
+    if (request["format"] === "xlsx") return unzipped(bytes);
     writeFileSync(path("download.mcap"), bytes);
     const recording = await openRecording(path("download.mcap"));
     const texts: string[] = [];
@@ -64,7 +72,7 @@ export function routesOf(served, path, readTypes = types) {
     await recording.close();
     return texts.join();
   };
-  const fields = (topic) => [{ topic, field: "amount", name: "amount" }];
+  const fields = (topic: string) => [{ topic, field: "amount", name: "amount" }];
   return {
     withCalls: {
       messages: query("messages", (topic) => ({ topic, limit: 100 })),
@@ -100,7 +108,7 @@ export function routesOf(served, path, readTypes = types) {
 }
 
 /** Returns the text that each subscription has got so far. */
-export async function subscribe(served) {
+export async function subscribe(served: Served) {
   const texts = { client: "", plexus: "", events: "", state: "", kept: "", plexusState: "" };
   const { socketUrl: url, token } = served;
   const client = connect(url, { token });
@@ -124,17 +132,20 @@ export async function subscribe(served) {
     follower.react(type, (value) => void (texts.kept += JSON.stringify(value)), { kept: true });
   }
   const { body } = await served.request("/events/shop.>");
-  const write = (chunk) => void (texts.events += Buffer.from(chunk).toString());
-  body.pipeTo(new WritableStream({ write })).catch(() => {});
+  const write = (chunk: Uint8Array) => void (texts.events += Buffer.from(chunk).toString());
+  body?.pipeTo(new WritableStream({ write })).catch(() => {});
   return texts;
 }
 
 /** For each route, the kinds of message that it returns. */
-export async function kindsOf(routes) {
+export async function kindsOf(routes: Routes) {
   const kinds: Record<string, string[]> = {};
-  for (const name of Object.keys(routes)) kinds[name] = kindsIn(await routes[name]());
+  for (const [name, read] of Object.entries(routes)) kinds[name] = kindsIn(await read());
   return kinds;
 }
 
-export const each = (routes, kinds) =>
+/** The expected result for each of the six subscriptions. */
+export const onEachSubscription = (expected: unknown) => Array.from({ length: 6 }, () => expected);
+
+export const onEachRoute = (routes: Routes, kinds: unknown) =>
   Object.fromEntries(Object.keys(routes).map((name) => [name, kinds]));

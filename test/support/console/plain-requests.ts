@@ -5,10 +5,11 @@ import { quietPlexus } from "../wired.ts";
 import {
   all,
   amounts,
-  each,
   kindsIn,
   kindsOf,
   Login,
+  onEachRoute,
+  onEachSubscription,
   Price,
   routesOf,
   Stock,
@@ -41,7 +42,7 @@ export async function expectRequestsWithheld(url: string, request: Request): Pro
       await sendReading(amounts.reading);
       return Object.values(reader).map(kindsIn);
     })
-    .toEqual(Array(6).fill(["reading"]));
+    .toEqual(onEachSubscription(["reading"]));
   await expect
     .poll(async () => {
       await request(Login.asked.name, JSON.stringify({ amount: amounts.request }));
@@ -52,12 +53,12 @@ export async function expectRequestsWithheld(url: string, request: Request): Pro
   await sendReading(757.25);
   await expect
     .poll(() => Object.values(reader))
-    .toEqual(Array(6).fill(expect.stringContaining("757.25")));
+    .toEqual(onEachSubscription(expect.stringContaining("757.25")));
 
   const { withCalls, others } = routesOf(served.reader, path);
-  const routes = { ...withCalls, ...others };
+  const routes: Parameters<typeof kindsOf>[0] = { ...withCalls, ...others };
   for (const [name, text] of Object.entries(reader)) routes[`subscription ${name}`] = () => text;
-  expect(await kindsOf(routes)).toEqual(each(routes, expect.toBeOneOf([[], ["reading"]])));
+  expect(await kindsOf(routes)).toEqual(onEachRoute(routes, expect.toBeOneOf([[], ["reading"]])));
 }
 
 /** A client of JetStream names a reply subject with each of its readings. */
