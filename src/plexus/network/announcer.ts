@@ -102,6 +102,7 @@ export class Announcer {
     const isFirst = this.#node === "";
     const gone = new Set(this.#types.keys());
     let typeCount = 0;
+    let hasNewType = false;
     this.#seenCount = 0;
     const newSchemas: (readonly [TypeStats, TypeSample])[] = [];
     for (const sample of this.#info.types(nowMs, this.isCounting)) {
@@ -122,6 +123,7 @@ export class Announcer {
         // The type did not exist at the last update, so all its messages were sent since then.
         type = new TypeStats(isFirst ? sentCount : 0, nowMs);
         this.#types.set(topic, type);
+        hasNewType = true;
       }
       const isNew =
         type.codec !== sample.schemas?.neuron?.codec ||
@@ -150,18 +152,19 @@ export class Announcer {
     const hasSwitched = this.isCounting !== this.#wasCounting;
     this.#wasCounting = this.isCounting;
     const isDue = isFirst || isRequested || hasSwitched || nowMs >= this.#nodeAtMs + nodeIntervalMs;
-    if (isDue || typeCount !== this.#typeCount || wasPartial !== this.#isPartial) {
+    if (isDue || hasNewType || typeCount !== this.#typeCount || wasPartial !== this.#isPartial) {
       this.#typeCount = typeCount;
       this.#nodeAtMs = nowMs;
-      this.#announceNode(isRequested);
+      // A bridge withholds the node until it uses a topic that may cross; see `ProgramFilter`.
+      this.#announceNode(isRequested || hasNewType);
     }
     return this.cache.latest !== latest;
   }
 
   /**
-   * @param isRequested If true, resends it with the time, from which a new observer computes ages.
+   * @param isRepeated If true, resends it with the time, from which a new observer computes ages.
    */
-  #announceNode(isRequested: boolean): void {
+  #announceNode(isRepeated: boolean): void {
     const node = {
       kind: "node",
       ...this.#info.node(),
@@ -171,7 +174,7 @@ export class Announcer {
       hasOldCounts: !this.isCounting || undefined,
     } as const;
     const text = JSON.stringify(node);
-    if (text === this.#node && !isRequested) return;
+    if (text === this.#node && !isRepeated) return;
     this.#node = text;
     this.#keep({
       ...node,

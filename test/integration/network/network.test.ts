@@ -4,6 +4,7 @@ import { encryptedCodec } from "../../../src/codec/encrypted.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
+import { Question } from "../../../src/core/question.ts";
 import { openGanglion } from "../../../src/ganglion/open.ts";
 import { untilChanged } from "../../../src/testing/ganglion/until-changed.ts";
 import { Network } from "../../../src/tools/network/index.ts";
@@ -100,6 +101,37 @@ test("filters hold for what is said about a type, also on its way", async () => 
   expect(network.nodes).toHaveLength(3);
   expect(network.types.map(({ topic }) => topic)).toEqual(["dev.brewery.Pressure.json"]);
   network.close();
+});
+
+test("a transport with relevant learns only of its bridge, and of the programs that use its topics", async () => {
+  const [[a, b], [c, d]] = [await openPair(), await openPair()];
+  const limited = await openGanglion("pair://127.0.0.1:0?bind", { relevant: [Temperature] });
+  const cellar = openPlexus({ name: "cellar", ganglia: [a] });
+  const attic = openPlexus({ name: "attic", ganglia: [c] });
+  const hall = openPlexus({ name: "hall", ganglia: [b, d, limited] });
+  const office = openPlexus({
+    name: "office",
+    ganglia: [await openGanglion(limited.name.replace("?bind", ""))],
+  });
+  cellar.react(Temperature, () => {});
+  // Its description has several parts.
+  for (let index = 0; index < 120; index++)
+    for (const plexus of [cellar, attic])
+      plexus.react(new Neuron(`Secret${index}`, brewery, jsonCodec()), () => {});
+  for (const { internals } of [cellar, hall])
+    internals.host.report({ kind: "connection-lost", message: "10.0.0.7 is gone", ganglion: "a" });
+  const [outside, inside] = [new Network(office), new Network(hall)];
+  const names = () => outside.nodes.map(({ name }) => name);
+  await Promise.all([outside.ready, inside.ready]);
+  await expect.poll(names).toEqual(["cellar", "hall", "office"]);
+  expect([inside.nodes.length, inside.troubles().length]).toEqual([4, 2]);
+  expect(outside.troubles()).toEqual([]);
+  // A request without a responder changes nothing else in the description of a program.
+  const Asking = new Question(Temperature, new Neuron("Reply", brewery, jsonCodec()));
+  await expect(attic.ask(Asking, 1, { timeoutMs: 100 })).rejects.toMatchObject({
+    name: "NoAnswerError",
+  });
+  await expect.poll(names).toContain("attic");
 });
 
 const reading = {
