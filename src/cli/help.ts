@@ -299,6 +299,10 @@ export const bridgeHelp: string = `
 "plexo help" lists the URLs of the transports. The bridge does not decode
 messages, so it needs no types. Duplicates and loops are detected by message id.
 
+By default, all topics cross. Beside a URL with a key or a login, an open URL
+carries only the topics of --topic, or else plexo.devices.> if it reads devices.
+--topic ">" names all topics.
+
 With an MQTT broker, ?devices adds Tasmota, Shelly, iSpindel and the devices
 that announce themselves to Home Assistant; ?discover adds only the last. For
 your own devices, --routes adds routes to the first MQTT URL. The bridge is then

@@ -71,6 +71,10 @@ test.each([
     ["mqtt://127.0.0.1:1", "pair://127.0.0.1:2", "--routes", "missing.js"],
     /missing.js cannot be loaded/,
   ],
+  [
+    ["mqtt://127.0.0.1:1", "mesh://?interface=127.0.0.1&key=a.key"],
+    /has a key, but mqtt:.*--topic/s,
+  ],
   [["pair://127.0.0.1:1", "pair://127.0.0.1:2", "--topic", "a.>.b"], /a\.>\.b/],
 ])("refuses %j", async (args, message) => {
   const { exitCode, stderr } = await new TestShell().run("bridge", ...args);
@@ -103,12 +107,3 @@ test.each([
     expect((await ended).exitCode).toBe(code);
   },
 );
-
-test.each([
-  [true, []],
-  [false, ["--topic", "plexo.devices.>"]],
-])("warns of a key that ends at the broker: %s with %j", async (warns, args) => {
-  const urls = ["mqtt://127.0.0.1:1?discover", "multicast://?interface=127.0.0.1&key=a.key"];
-  const { stderr } = await new TestShell().run("bridge", ...urls, ...args);
-  expect(/anyone who can reach mqtt:.*--topic/s.test(stderr)).toBe(warns);
-});

@@ -255,11 +255,11 @@ test("the console keeps its token in a file too", async () => {
   expect(url).toBe(`${origin}/`);
 });
 
-test("an open network gets only device topics and those of --topic from one with a key", async () => {
+test("an open network gets only the topics of --topic from one with a key", async () => {
   const [open, other, file] = [await openNetwork(), await openNetwork(), makeFolder()];
   writeFileSync(file("key"), "ab".repeat(32), { mode: 0o600 });
   const keyed = `${other.via}&key=${file("key")}`;
-  const served = await startServe([open.via, keyed, "--topic", valve.name]);
+  const served = await startServe([`${open.via}&open`, keyed, "--topic", valve.name]);
   const brewery = await startBrewery(await startProgram("cellar", keyed));
   await brewery.seenBy(served);
   const guest = await open.program("guest");
@@ -269,7 +269,7 @@ test("an open network gets only device topics and those of --topic from one with
   await expect.poll(() => brewery.valves).toEqual([{ percent: 1 }]);
   await expect(guest.ask(Pinging, 1, { timeoutMs: 2_000 })).rejects.toThrow(NoAnswerError);
   expect([state.get(), brewery.pings]).toEqual([undefined, []]);
-  expect(String(served.command.stderr)).toContain(`carries only plexo.devices.>, ${valve.name}`);
+  expect(String(served.command.stderr)).toContain(`carries only ${valve.name};`);
 });
 
 test("a full disk stops only the log, also at the start", { tags: "long" }, async (context) => {

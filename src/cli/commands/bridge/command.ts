@@ -27,7 +27,7 @@ export function addBridge(
       "Join two or more transports, and forward messages, state and requests between them.",
     )
     .argument("<url...>", "the transports; with MQTT devices, one is enough")
-    .option("--topic <pattern>", "forward only these topics; repeatable (default: all)", append)
+    .option("--topic <pattern>", "forward only these topics; repeatable", append)
     .option("--ignore <pattern>", "do not forward these topics; repeatable", append)
     .option("--answer <topic>", "serve plain clients' requests of this type; repeatable", append)
     .option("--types <module>", "the types for the HTTP gateway; repeatable", append)
@@ -36,7 +36,7 @@ export function addBridge(
     .addOption(quietOption())
     .addHelpText("after", bridgeHelp)
     .action(async (urls: readonly string[], flags: BridgeFlags) => {
-      const { topic: topics = [">"], ignore: ignored = [], routes, name, quiet = false } = flags;
+      const { topic: topics, ignore: ignored = [], routes, name, quiet = false } = flags;
       // Loaded lazily, so that other commands start faster.
       const { bridge } = await import("./bridge.ts");
       finish(

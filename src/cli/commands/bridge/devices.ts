@@ -6,13 +6,23 @@ import { importFile } from "../../input/import-file.ts";
 /** A bridge keeps the values of all devices: as many as a subscriber holds of one type. */
 export const keptByBridge = { keysMax: 100_000, bytesMax: 134_217_728 } as const;
 
+/** The first MQTT URL. */
+export function brokerUrlIn(urls: readonly string[]): string | undefined {
+  return urls.find((url) => /^mqtts?:/i.test(url));
+}
+
+/** True if the URL has `?devices` or `?discover`. */
+export function readsDevices(url: string): boolean {
+  return /[?&](?:discover|devices)(?!=false(?:&|$))(?:[=&]|$)/.test(url);
+}
+
 /** @returns The options for each URL. The first MQTT transport gets the routes. @throws {UsageError} */
 export async function loadRoutesFor(
   urls: readonly string[],
   file: string | undefined,
 ): Promise<(url: string) => OpenOptions> {
   if (file === undefined) return () => ({});
-  const brokerUrl = urls.find((url) => /^mqtts?:/i.test(url));
+  const brokerUrl = brokerUrlIn(urls);
   if (brokerUrl === undefined) {
     throw new UsageError("--routes is for MQTT devices; add a URL such as mqtt://127.0.0.1");
   }

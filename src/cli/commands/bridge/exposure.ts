@@ -1,54 +1,90 @@
-/** Finds a bridge that opens a protected network to one with less protection. */
+/** Decides which topics `plexo bridge` and `plexo serve` forward between a protected network and an open one. */
+import { UsageError } from "plexo";
 import { traitsOf } from "../../../ganglion/openable.ts";
 import { withLoginHidden } from "../../connect/via.ts";
 import type { Shell } from "../../shell.ts";
+import { brokerUrlIn, readsDevices } from "./devices.ts";
 
-const key = /[?&](?:key|curve)=/;
-const login = /[?&](?:user|credentials|nkey|tokenFile)=/;
-/** A Unix-domain socket admits only the same user. */
-const isLocal = (url: string): boolean => /^\s*\w+\+ipc:/i.test(url);
-const isServer = (url: string): boolean =>
-  /^\s*(?:wss|https):.*[?&]bind(?:=true|=?)(?:&|$)/i.test(url);
-/** The key of a WebSocket or HTTP server belongs to its certificate, and keeps nobody out. */
-const namesKey = (url: string): boolean => key.test(url) && !isServer(url);
-const hasTls = (url: string): boolean =>
-  /^\s*(?:mqtts|wss|https):|[?&](?:ca=|tls(?!=false|=0))/i.test(url);
+export const deviceTopics = "plexo.devices.>";
 
-function hasKeyIn(env: Shell["env"]): (url: string) => boolean {
-  return (url) =>
-    namesKey(url) || (Boolean(env["PLEXO_KEY"]) && traitsOf(url.trim()).takesSharedKey === true);
+/** What keeps others out of a network. A `local` one does not leave this machine. */
+type Protection = "key" | "encrypted login" | "unencrypted login" | "local" | "none";
+
+/** For each protection, the weaker ones that would undo it. */
+const undoneBy: Readonly<Record<Protection, readonly Protection[]>> = {
+  key: ["none", "unencrypted login"],
+  "encrypted login": ["none"],
+  "unencrypted login": ["none"],
+  local: [],
+  none: [],
+};
+
+interface NamingFlags {
+  readonly topic?: readonly string[] | undefined;
+  readonly routes?: string | undefined;
 }
 
-/** The URLs that would undo the key of another one. A login over TLS is as good as a key. */
-export function openUrlsBesideKey(urls: readonly string[], env: Shell["env"]): readonly string[] {
-  const hasKey = hasKeyIn(env);
-  if (!urls.some(hasKey)) return [];
-  return urls.filter((url) => !hasKey(url) && !isLocal(url) && !(login.test(url) && hasTls(url)));
-}
-
-/** The warning for a bridge that forwards all topics between these URLs, if it needs one. */
-export function exposureWarning(
+/**
+ * Finds the URLs that would undo the protection of another one. Each may carry only the topics that the
+ * user has named: those of `--topic`, and the device topics if it reads devices.
+ * @param urls The transports. An HTTP gateway is no network, and checks its own token.
+ * @returns The topics, by URL.
+ * @throws {UsageError} if the user has named no topic for such a URL.
+ */
+export function topicsOfOpenUrls(
   urls: readonly string[],
-  env: Shell["env"] = {},
-): string | undefined {
-  const hasKey = hasKeyIn(env);
-  const others = urls.filter((url) => !hasKey(url) && !isLocal(url));
-  const keyed = urls.find(hasKey);
-  const guarded = keyed ?? urls.find((url) => login.test(url));
-  const open = others.find((url) => !login.test(url));
-  const clear = keyed === undefined ? undefined : others.find((url) => !hasTls(url));
-  const exposed = open ?? clear;
-  if (guarded === undefined || exposed === undefined) return undefined;
-  const risk =
-    open === undefined
-      ? `${placeOf(exposed)} is not encrypted, and its clients can read and send`
-      : `anyone who can reach ${placeOf(exposed)} can read and send`;
-  return (
-    `warning: ${risk} all topics of ${placeOf(guarded)}, without its ${keyed ? "key" : "login"}; ` +
-    'name those that may cross with --topic, such as --topic "plexo.devices.>"'
+  { topic: named = [], routes }: NamingFlags,
+  env: Shell["env"],
+): ReadonlyMap<string, readonly string[]> {
+  const topicsByUrl = new Map<string, readonly string[]>();
+  for (const url of urls) {
+    const protection = protectionOf(url, env);
+    const exposed = urls.find((other) => undoneBy[protectionOf(other, env)].includes(protection));
+    if (exposed === undefined) continue;
+    const hasDevices = readsDevices(url) || (routes !== undefined && url === brokerUrlIn(urls));
+    const topics = hasDevices ? [deviceTopics, ...named] : named;
+    if (topics.length === 0) throw exposureError(url, exposed, env);
+    topicsByUrl.set(url, topics);
+  }
+  return topicsByUrl;
+}
+
+export function hasKey(url: string, env: Shell["env"]): boolean {
+  return protectionOf(url, env) === "key";
+}
+
+/** The notice that a URL does not carry all topics. */
+export function limitNotice(url: string, topics: readonly string[]): string {
+  return `${placeOf(url)} carries only ${[...new Set(topics)].join(", ")}; --topic adds others`;
+}
+
+/** Does not validate the URL: opening it does. */
+function protectionOf(given: string, env: Shell["env"]): Protection {
+  const url = given.trim();
+  const query = new URLSearchParams(url.split("?")[1]);
+  const hasAny = (...names: readonly string[]): boolean => names.some((name) => query.has(name));
+  if (traitsOf(url).takesSharedKey === true) {
+    if (hasAny("key") || env["PLEXO_KEY"]) return "key";
+    return hasAny("open") && query.get("open") !== "false" ? "none" : "local";
+  }
+  // The `key` of a WebSocket server belongs to its own certificate, and keeps nobody out.
+  if (hasAny("curve") || (/^mqtts:/i.test(url) && hasAny("key"))) return "key";
+  // A Unix-domain socket admits only the same user.
+  if (/^\w+\+ipc:/i.test(url)) return "local";
+  if (!hasAny("passwordFile", "credentials", "nkey", "tokenFile")) return "none";
+  const requiresTls = hasAny("tls") && !["false", "0"].includes(query.get("tls") ?? "");
+  const isEncrypted = /^(?:mqtts|wss):/i.test(url) || hasAny("ca") || requiresTls;
+  return isEncrypted ? "encrypted login" : "unencrypted login";
+}
+
+function exposureError(url: string, exposed: string, env: Shell["env"]): UsageError {
+  const weakness = protectionOf(url, env) === "none" ? "is open" : "is not encrypted";
+  return new UsageError(
+    `${placeOf(exposed)} has a ${hasKey(exposed, env) ? "key" : "login"}, but ${placeOf(url)} ${weakness}; ` +
+      'name the topics that may cross, as in --topic "dev.public.>", or all with --topic ">"',
   );
 }
 
-export function placeOf(url: string): string {
+function placeOf(url: string): string {
   return withLoginHidden(url).replace(/\?.*/s, "");
 }

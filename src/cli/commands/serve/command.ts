@@ -14,6 +14,7 @@ import {
   sizeParser,
 } from "../../options.ts";
 import type { Shell } from "../../shell.ts";
+import { topicsOfOpenUrls } from "../bridge/exposure.ts";
 import { portDefault } from "../console/flags.ts";
 import { type ServeFlags, storeDefault } from "./flags.ts";
 
@@ -22,9 +23,12 @@ One port has the console at /, the routes of the HTTP gateway, /health, and
 WebSocket clients. All but the page's files need a token, as
 "Authorization: Bearer TOKEN". A missing token file is created.
 
-If one URL has a key and another is open, the open one carries only the device
-topics (plexo.devices.>) and those of --topic. Otherwise --topic limits all URLs
-in that way. serve waits for brokers, and a full disk stops only the log.
+Beside a URL with a key or a login, an open URL carries only the topics of
+--topic, and plexo.devices.> if it reads devices. --topic ">" names all topics.
+--topic limits the other URLs too, to those topics and plexo.devices.>, unless
+one has a key and another is open.
+
+serve waits for brokers, and a full disk stops only the log.
 
 "plexo help" lists the URLs.
 
@@ -71,6 +75,8 @@ export function addServe(program: Command, shell: Shell, finish: (exitCode: numb
     .addHelpText("after", help)
     .action(async (urls: readonly string[], flags: ServeFlags) => {
       check(urls, flags);
+      // Fails before a file is created or a unit is printed.
+      topicsOfOpenUrls(urls, flags, shell.env);
       // Loaded lazily, so that other commands start faster.
       if (flags.printUnit) return await (await import("./unit.ts")).printUnit(program.args, shell);
       finish(await (await import("./serve.ts")).serve(urls, flags, shell));

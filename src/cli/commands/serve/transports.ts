@@ -5,7 +5,7 @@ import { transportNameOf } from "../../connect/listen.ts";
 import { report, type Shell } from "../../shell.ts";
 import { answerClients } from "../bridge/answer.ts";
 import { loadRoutesFor } from "../bridge/devices.ts";
-import { exposureWarning, openUrlsBesideKey, placeOf } from "../bridge/exposure.ts";
+import { deviceTopics, hasKey, limitNotice, topicsOfOpenUrls } from "../bridge/exposure.ts";
 import type { ServeFlags } from "./flags.ts";
 import type { Part } from "./health.ts";
 
@@ -13,8 +13,6 @@ export interface Transport extends Part {
   /** Stays pending while it waits for its server. */
   readonly opened: Promise<unknown>;
 }
-
-const deviceTopics = "plexo.devices.>";
 
 /**
  * Adds the transports to `plexus`, and waits for none of them.
@@ -27,19 +25,19 @@ export async function joinTransports(
   shell: Shell,
 ): Promise<readonly Transport[]> {
   const routesFor = await loadRoutesFor(urls, flags.routes);
-  const open = openUrlsBesideKey(urls, shell.env);
-  const limited = open.length === 0 && flags.topic !== undefined ? urls : open;
-  const relevant = [deviceTopics, ...(flags.topic ?? [])];
-  const exposure = limited.length === 0 ? exposureWarning(urls, shell.env) : undefined;
-  if (exposure !== undefined) report(shell, exposure);
-  for (const url of flags.quiet ? [] : limited)
-    report(shell, `${placeOf(url)} carries only ${relevant.join(", ")}; --topic adds others`);
+  const openUrls = topicsOfOpenUrls(urls, flags, shell.env);
+  // Beside a key, `--topic` names what may leave the protected networks. Otherwise it limits them too.
+  const limitsOnlyOpenUrls = openUrls.size > 0 && urls.some((url) => hasKey(url, shell.env));
+  const topicsOfOthers =
+    flags.topic === undefined || limitsOnlyOpenUrls ? [">"] : [deviceTopics, ...flags.topic];
   for (const topic of [">", ...(flags.topic ?? [])]) await plexus.adapt(topic);
   const transports: Transport[] = [];
   for (const url of urls) {
+    const relevant = openUrls.get(url) ?? topicsOfOthers;
+    if (!relevant.includes(">") && !flags.quiet) report(shell, limitNotice(url, relevant));
     // "as": only brokers get the option `waitForServer`.
     const options = {
-      ...(limited.includes(url) && { relevant }),
+      relevant,
       ...(/^\s*(?:nats|mqtts?):/i.test(url) && { waitForServer: true }),
       ...routesFor(url),
       ignored: flags.ignore,
