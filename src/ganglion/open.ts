@@ -70,7 +70,7 @@ type OpenableOf<Url extends string> = Url extends `${infer Scheme extends keyof 
  * creates the file, which must be readable only by its owner; see `plexo/curve`.
  *
  * Every scheme accepts `segment=LABEL` (see `Ganglion.segment`) and `echoGuardMs=NUMBER`. Pairs,
- * pub/sub, multicast and WebSocket servers accept `messageBytesMax=NUMBER`. Pub/sub also accepts
+ * pub/sub, multicast, MQTT and WebSocket servers accept `messageBytesMax=NUMBER`. Pub/sub also accepts
  * `queueBytesMax`, `queueBytesTotalMax`, `subscribersMax`, `subscriptionsMax` and `prefixBytesMax`.
  * A parameter overrides the option with the same name.
  *

@@ -116,7 +116,7 @@ export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrie
     if (frame.impulse !== undefined) this.#parts.host.checkSize(frame.impulse);
     const bytesMax = this.#parts.link.messageBytesMax - overheadOf(frame);
     const { server, limit } = this.#parts.link.names;
-    checkFrameLength(frame, bytesMax, `${limit} of ${server}`);
+    checkFrameLength(frame, bytesMax, limit);
     // In hexadecimal, this leaves half of the headers to the trace and to further responders.
     if (frame.head[0] === callKinds.request && frame.head.length > marksBytesMax / 4)
       throw new UsageError(`the metadata of a request of ${frame.topic} is too long for ${server}`);

@@ -6,7 +6,7 @@ import { formatAddress, portMax } from "../../io/address.ts";
 import { completeBackOff } from "../../io/back-off.ts";
 import { readCertificateFile, readCredentialsFile } from "../../io/credentials-file.ts";
 import { asBuffer } from "../../io/node-buffer.ts";
-import { checkMilliseconds } from "../../util/checks/ranges.ts";
+import { checkCount, checkMilliseconds } from "../../util/checks/ranges.ts";
 import { UsageError } from "../../util/errors.ts";
 import type { MqttOptions } from "./options.ts";
 
@@ -39,6 +39,8 @@ export interface LinkOptions {
   readonly retryMinMs: number;
   readonly retryMaxMs: number;
   readonly heartbeatMs: number;
+  /** The size limit of a packet that is sent. The broker may have a lower one. */
+  readonly packetBytesMax: number;
   /** Called for each connection. @throws {TransportError} if a file cannot be read. */
   readonly clientOptions: () => IClientOptions;
 }
@@ -46,6 +48,18 @@ export interface LinkOptions {
 /** The broker closes a silent connection after 1.5 times this many heartbeats. */
 const heartbeatsPerKeepAlive = 6;
 const keepAliveSecondsMax = 65_535;
+const messageBytesMaxDefault = 64 * 1024 * 1024;
+/** Control messages need this much. */
+const messageBytesMaxMin = 1024;
+/** The largest packet that MQTT can frame. */
+const packetBytesMaxOfMqtt = 268_435_455;
+/** A broker adds subscription identifiers, and must still deliver the longest packet that plexo sends. */
+const addedBytesMax = 1024;
+/**
+ * The default of MQTT 5. mosquitto 2.0.11 assumes 20 instead, and never frees the slot of a QoS 1 message
+ * that exceeds the Maximum Packet Size, so it would deliver nothing after 20 of those.
+ */
+const receiveMaximum = 65_535;
 
 /** @throws {UsageError} if an option is invalid. */
 export function linkOptionsOf(options: MqttOptions, will?: Will): LinkOptions {
@@ -66,17 +80,25 @@ export function linkOptionsOf(options: MqttOptions, will?: Will): LinkOptions {
   const connectTimeout = checkMilliseconds("connectTimeoutMs", options.connectTimeoutMs ?? 10_000);
   if (heartbeatMs === 0) throw new UsageError("heartbeatMs must be above 0");
   const keepAliveSeconds = Math.ceil((heartbeatMs * heartbeatsPerKeepAlive) / 1_000);
+  const { messageBytesMax = messageBytesMaxDefault } = options;
+  checkCount("messageBytesMax", messageBytesMax, messageBytesMaxMin);
+  const packetBytesMax = Math.min(messageBytesMax, packetBytesMaxOfMqtt - addedBytesMax);
   return {
     address: formatAddress({ host, port }),
     waitForServer: options.waitForServer === true,
     ...completeBackOff(options),
     heartbeatMs,
+    packetBytesMax,
     clientOptions: () => ({
       protocol: tls === undefined ? "mqtt" : "mqtts",
       host,
       port,
       connectTimeout: Math.min(connectTimeout, 2 ** 31 - 1),
       keepalive: Math.min(keepAliveSeconds, keepAliveSecondsMax),
+      properties: {
+        maximumPacketSize: packetBytesMax + addedBytesMax,
+        ...(options.qos === 1 && { receiveMaximum }),
+      },
       ...(user !== undefined && { username: user }),
       ...(password !== undefined && { password }),
       ...(passwordFile !== undefined && { password: passwordIn(passwordFile) }),

@@ -119,7 +119,7 @@ export class LinkBroker implements Broker {
       if (!this.isConnected) return fail("there is no connection to the MQTT broker");
       if (payload.length > bytesMax) {
         return fail(
-          `the payload has ${payload.length} bytes, and the broker takes ${bytesMax} at most`,
+          `the payload has ${payload.length} bytes, and the limit is ${bytesMax}; raise ${this.#link.limitName}`,
         );
       }
       const settle = (outcome: Outcome): void => {

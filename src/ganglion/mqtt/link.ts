@@ -15,7 +15,7 @@ import {
   willOptionOf,
 } from "./client-options.ts";
 import { connectError, isConnectRefusal, isQosRefusal, isVersionRefusal } from "./connect-error.ts";
-import { MqttConnection, packetBytesMaxOfMqtt } from "./connection.ts";
+import { MqttConnection } from "./connection.ts";
 import { SubscriptionTable } from "./subscription-table.ts";
 
 /** What a link needs from its user. */
@@ -38,8 +38,8 @@ export class MqttLink {
   readonly subscriptions: SubscriptionTable = new SubscriptionTable(() => this.#owner.writable());
   /** Random, and within the 23 letters and digits that every broker accepts. */
   readonly clientId: string = `plexo${new Origin().text}`;
-  /** The size limit of the current or last connection. */
-  packetBytesMax: number = packetBytesMaxOfMqtt;
+  /** The size limit of this link, or a lower one of the current or last connection. */
+  packetBytesMax: number;
   readonly #options: LinkOptions;
   readonly #owner: LinkOwner;
   readonly #retries: RetryLoop;
@@ -53,12 +53,20 @@ export class MqttLink {
   constructor(options: LinkOptions, owner: LinkOwner) {
     this.#options = options;
     this.#owner = owner;
+    this.packetBytesMax = options.packetBytesMax;
     this.#retries = new RetryLoop(options);
   }
 
   /** Undefined while disconnected. */
   get connection(): MqttConnection | undefined {
     return this.#connection;
+  }
+
+  /** The setting that `packetBytesMax` comes from, for error messages. */
+  get limitName(): string {
+    return this.packetBytesMax < this.#options.packetBytesMax
+      ? "max_packet_size of the MQTT broker"
+      : "messageBytesMax in all programs";
   }
 
   get isOnFirstConnection(): boolean {
@@ -158,7 +166,7 @@ export class MqttLink {
     this.#connection = connection;
     this.#connectionCount += 1;
     if (connection.isVersion5) this.#version5 = "accepted";
-    this.packetBytesMax = connection.packetBytesMax;
+    this.packetBytesMax = Math.min(this.#options.packetBytesMax, connection.packetBytesMax);
     void this.#watch(connection, library);
     this.subscriptions.connect(connection);
     this.#owner.connected();

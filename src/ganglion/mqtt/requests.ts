@@ -190,7 +190,7 @@ export class MqttRequests implements Requests {
     if (byteCount > bytesMax) {
       forget();
       throw new UsageError(
-        `a request of ${byteCount} bytes to ${name} is too long: the MQTT broker takes ${bytesMax} at most`,
+        `a request of ${byteCount} bytes to ${name} is too long: the limit is ${bytesMax}; raise ${this.#link.limitName}`,
         { details: { subject: name, byteCount, bytesMax } },
       );
     }

@@ -59,8 +59,8 @@ export class MqttSender implements Carrier<MqttSynapse> {
     const bytesMax = this.#parts.link.packetBytesMax - overheadBytes;
     if (byteCount <= bytesMax) return topicError;
     return new UsageError(
-      `a message of ${byteCount} bytes of ${topic} is too long: the MQTT broker takes ${bytesMax} at most; ` +
-        "raise max_packet_size there, or send it in parts",
+      `a message of ${byteCount} bytes of ${topic} is too long: the limit is ${bytesMax}; ` +
+        `raise ${this.#parts.link.limitName}, or send it in parts`,
       { details: { topic, byteCount, bytesMax } },
     );
   }

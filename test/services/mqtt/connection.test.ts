@@ -4,7 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import process from "node:process";
 import { promisify } from "node:util";
-import { Neuron, openGanglion } from "plexo";
+import { Neuron, openGanglion, Question } from "plexo";
+import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 import { makeCertificates } from "../nats/certificates.ts";
 import { startMosquitto } from "./broker.ts";
@@ -129,6 +130,69 @@ test("the longest payload that the error names passes max_packet_size", async ()
   expect(error.message).toContain("raise max_packet_size");
   await plexus.transmitRaw("a.b", new Uint8Array(error.details.bytesMax));
   await expect.poll(() => lengths).toEqual([error.details.bytesMax]);
+});
+
+test.each([
+  ["", 64 * 2 ** 20],
+  ["?messageBytesMax=5000", 5_000],
+  ["?messageBytesMax=5000&qos=1", 5_000],
+])(
+  "with %j, a sender refuses what exceeds %i bytes, and the rest arrives",
+  async (query, limit) => {
+    const url = `${(await startMosquitto()).url}${query}`;
+    const lengths = [];
+    await (await join(url)).plexus.reactRaw("a.b", ({ length }) => void lengths.push(length)).ready;
+    const { plexus } = await join(url);
+    const error = await plexus.transmitRaw("a.b", new Uint8Array(limit)).catch((cause) => cause);
+    expect(error.message).toContain("raise messageBytesMax");
+    expect(error.details.bytesMax).toBeGreaterThan(limit - 200);
+    await plexus.transmitRaw("a.b", new Uint8Array(error.details.bytesMax));
+    await expect.poll(() => lengths).toEqual([error.details.bytesMax]);
+  },
+);
+
+test.each([0, 1])("at QoS %i, the broker withholds a plain client's long messages", async (qos) => {
+  const { url } = await startMosquitto();
+  const { plexus, incidents } = await join(`${url}?messageBytesMax=2000&qos=${qos}`);
+  const lengths = [];
+  await plexus.reactRaw("a.b", ({ length }) => void lengths.push(length)).ready;
+  const { client } = await plainClient(url);
+  // Every size around the Maximum Packet Size, which the broker and the library each compute.
+  const around = Array.from({ length: 60 }, (_, index) => 2_980 + index);
+  for (const length of [...around, 1_000_000, 1])
+    await client.publishAsync("a/b", Buffer.alloc(length), { qos });
+  await expect.poll(() => lengths.at(-1)).toBe(1);
+  expect(Math.max(...lengths)).toBeLessThan(3_024);
+  expect(incidents).toEqual([]);
+});
+
+test("a subscriber with a lower limit than its sender counts the loss", async () => {
+  const { url } = await startMosquitto();
+  const { plexus: subscriber, ganglion } = await join(`${url}?messageBytesMax=2000`);
+  await subscriber.reactRaw("a.b", () => {}).ready;
+  const { plexus } = await join(url);
+  for (const length of [1, 10_000, 1]) await plexus.transmitRaw("a.b", new Uint8Array(length));
+  await expect.poll(() => ganglion.stats()).toMatchObject({ received: 2, dropped: { lost: 1 } });
+});
+
+test("a request or reply beyond messageBytesMax fails with the remedy", async () => {
+  const url = `${(await startMosquitto()).url}?messageBytesMax=5000`;
+  const [Text, Twice] = ["Text", "Twice"].map((name) => new Neuron(name, brewery, jsonCodec()));
+  const Doubling = new Question(Text, Twice);
+  const [responder, { plexus }] = [await join(url), await join(url)];
+  await responder.plexus.answer(Doubling, (text) => text + text).ready;
+  expect(await plexus.ask(Doubling, "x".repeat(1_000))).toHaveLength(2_000);
+  await expect(plexus.ask(Doubling, "x".repeat(6_000))).rejects.toThrow("raise messageBytesMax");
+  await expect(plexus.ask(Doubling, "x".repeat(3_000))).rejects.toMatchObject({
+    name: "AnswerError",
+  });
+  expect(JSON.stringify(responder.incidents)).toContain("raise messageBytesMax");
+});
+
+test("a messageBytesMax without room for control messages is refused", async () => {
+  await expect(openGanglion("mqtt://127.0.0.1:1?messageBytesMax=100")).rejects.toThrow(
+    "messageBytesMax is 100; give a whole number of at least 1024",
+  );
 });
 
 test("a gap in a sender's ids is counted as lost", async () => {
