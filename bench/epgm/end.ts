@@ -11,6 +11,7 @@ const settings = JSON.parse(process.argv[2] ?? "") as EndSettings;
 const { role, group, kilobitsPerSecond, foreign, byteCount, count, from } = settings;
 const node = await openEpgm({
   interface: settings.interface,
+  open: true,
   bitsPerSecond: kilobitsPerSecond * 1_000,
   graceMs: 0,
 });

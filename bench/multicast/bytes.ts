@@ -29,12 +29,12 @@ const entrants: readonly Entrant[] = [
     library: "plexo",
     // Until any pyplexo node would have sent a heartbeat, messages also go out in its form.
     settleMs: 30_000,
-    urlOf: ({ address }) => `multicast://239.255.0.0/16:5560?interface=${address}`,
+    urlOf: ({ address }) => `multicast://239.255.0.0/16:5560?open&interface=${address}`,
   },
   {
     name: "plexo, mesh",
     library: "plexo",
-    urlOf: ({ address }) => `mesh://bench?interface=${address}`,
+    urlOf: ({ address }) => `mesh://bench?open&interface=${address}`,
   },
   { name: "nats.js", library: "nats.js", urlOf: (_, { address }) => `nats://${address}:4222` },
 ];
@@ -81,8 +81,7 @@ async function measure(
   for (const host of [...subscribers, "publisher"].map((each) => lan.host(each))) {
     const role = host.name === "publisher" ? "publisher" : "subscriber";
     const url = entrant.urlOf(host, server);
-    // Each program would warn that the mesh has no key.
-    const node = host.command([process.execPath, "--no-warnings"]);
+    const node = host.command([process.execPath]);
     await programs.start({ library, role, url, subscriberCount }, node);
   }
   const figureOf = async (load: Load): Promise<Figure> => {

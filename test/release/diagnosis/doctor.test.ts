@@ -166,10 +166,10 @@ describe("plexo doctor", () => {
           resolve(console.log(name, kind, message));
         })) };
       };
-      const early = await warning("early", "multicast://");
-      await warning("named", "multicast://?interface=lo");
+      const early = await warning("early", "multicast://?open");
+      await warning("named", "multicast://?open&interface=lo");
       execSync("ip address add ${host.address}/24 dev eth0");
-      const late = await warning("late", "multicast://");
+      const late = await warning("late", "multicast://?open");
       await Promise.all([early.told, late.told]);
       // A further check of the interfaces.
       setTimeout(() => process.exit(), 2_500);`;

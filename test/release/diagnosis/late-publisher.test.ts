@@ -20,7 +20,7 @@ import { MissingPeer, peersArePromised } from "../../support/set-up/missing-peer
 const run = promisify(execFile);
 const member = fileURLToPath(new URL("late-member.mjs", import.meta.url));
 const topic = "dev.rig.Frame.bytes";
-const [multicast, mesh] = ["multicast://", "mesh://"];
+const [multicast, mesh] = ["multicast://?open", "mesh://?open"];
 let command: BuiltCommand;
 let missing: MissingPeer | undefined;
 
@@ -127,7 +127,7 @@ test("a receiver that slows the others is named, and stopping it helps", async (
   // Repairs or a lowered rate then leave less than the camera needs.
   await limitLink(laptop, "18mbit");
   const viewer = start(desk, "viewer", multicast);
-  const { incidents } = start(robot, "camera", `${multicast}?bitsPerSecond=32000000`, "timer");
+  const { incidents } = start(robot, "camera", `${multicast}&bitsPerSecond=32000000`, "timer");
   await viewer.keepsUp();
   const slow = start(laptop, "tool", multicast);
   await expect.poll(() => incidents).not.toEqual([]);

@@ -10,7 +10,7 @@ import { type Host, Lan } from "../../services/interop/epgm/lan.ts";
 import { linesOf } from "../../support/cli/shell.ts";
 import { topic } from "../../support/why/network.ts";
 
-export const multicast = "multicast://";
+export const multicast = "multicast://?open";
 
 export class Site {
   readonly cellar: Host;

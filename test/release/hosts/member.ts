@@ -40,7 +40,7 @@ let isTellingState = false;
 let sending: NodeJS.Timeout | undefined;
 let phase = "";
 
-const node = new MulticastGanglion({ interface: settings.interface });
+const node = new MulticastGanglion({ interface: settings.interface, open: true });
 tell({ event: "begun", atMs: Date.now() });
 node.on("incident", ({ kind, message }) => process.stderr.write(`${kind}: ${message}\n`));
 node.watch(stateChanged);

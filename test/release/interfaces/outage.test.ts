@@ -3,8 +3,8 @@
 import { expect, type TestContext, test, vi } from "vitest";
 import { type Member, Site } from "../mesh/site.ts";
 
-const automatic = "multicast://";
-const named = "multicast://?interface=eth0";
+const automatic = "multicast://?open";
+const named = "multicast://?open&interface=eth0";
 const route = "ip route add default dev eth0 metric 100";
 const unplug = "ip address flush dev eth0; ip link set eth0 down";
 const plugIn = `ip link set eth0 up; ip address add 10.77.0.254/24 dev eth0; ${route}`;
@@ -97,7 +97,7 @@ test.concurrent("a mesh awaits a named interface too", async (context) => {
   const site = await openSite(context);
   await site.sh("relay", unplug);
   const logger = site.launch("cellar");
-  const sensor = site.launch("relay", "mesh://?interface=eth0");
+  const sensor = site.launch("relay", "mesh://?open&interface=eth0");
   await sensor.reports(/^loopback-only: the interface eth0/);
   await site.sh("relay", plugIn);
   await expectDelivery(logger, sensor);

@@ -5,10 +5,10 @@ import { expect, test } from "vitest";
 import { expectJoined, expectWorking, meet, problemsOf } from "./checks.ts";
 import { Site } from "./site.ts";
 
-const seedA = "mesh://?peers=10.77.0.1";
+const seedA = "mesh://?open&peers=10.77.0.1";
 
 test.for([
-  ["on one subnet", { near: ["a", "laptop"] }, "mesh://", "10.77.0"],
+  ["on one subnet", { near: ["a", "laptop"] }, "mesh://?open", "10.77.0"],
   ["across VLANs", { near: ["a"], far: ["laptop"] }, seedA, "10.77.1"],
 ] as const)("a changed address %s", async ([, hosts, url, subnet], context) => {
   const site = await Site.open(context, hosts);
@@ -73,7 +73,7 @@ test("30 programs that start together on 5 hosts", async (context) => {
   const site = await Site.open(context, { near });
   const startedMs = Date.now();
   const members = near.flatMap((host) =>
-    Array.from({ length: 6 }, (_, index) => site.launch(host, "mesh://", `${host}${index}`)),
+    Array.from({ length: 6 }, (_, index) => site.launch(host, "mesh://?open", `${host}${index}`)),
   );
   await expectWorking(members, 20);
   site.print(`started and checked in ${Date.now() - startedMs} ms`);

@@ -58,10 +58,10 @@ export async function expectJoined(members: readonly Member[]): Promise<void> {
   expect(problemsOf(members)).toEqual([]);
 }
 
-/** All incidents except the warnings about a missing key, and about a long wait in `ready`. */
+/** All incidents except the warning about a long wait in `ready`. */
 export function problemsOf(members: readonly Member[]): string[] {
   return members.flatMap(({ incidents }) =>
-    incidents.filter((each) => !/^(?:unprotected|nobody-listens)/.test(each)),
+    incidents.filter((each) => !each.startsWith("nobody-listens")),
   );
 }
 

@@ -5,7 +5,7 @@ import { expectJoined, expectWorking, meet } from "./checks.ts";
 import { Site, type Snapshot } from "./site.ts";
 
 const twoHosts = { near: ["a", "b"] };
-const seedA = "mesh://?peers=10.77.0.1";
+const seedA = "mesh://?open&peers=10.77.0.1";
 
 /** Admits only replies, as ufw and firewalld do by default. */
 async function addFirewall(site: Site, hostName: string, rule = ""): Promise<void> {
@@ -81,7 +81,7 @@ test("a container and its host, without a seed", async (context) => {
 test("a container behind NAT, its host and another host, with a seed and a key", async (context) => {
   const site = await Site.open(context, { near: ["a", "b", "container"] });
   await addContainer(site);
-  const url = `${seedA}&key=${site.makeKey()}`;
+  const url = `mesh://?peers=10.77.0.1&key=${site.makeKey()}`;
   const members = [await site.start("a", url), await site.start("container", url)];
   await expectJoined(members);
   await expectJoined([...members, await site.start("b", url)]);
@@ -91,7 +91,7 @@ test("a container's published port as the seed", async (context) => {
   const site = await Site.open(context, { near: ["a", "b", "container"] });
   await addContainer(site, 7000);
   const container = await site.start("container");
-  await expectJoined([container, await site.start("a", "mesh://?peers=10.77.0.2:7000")]);
+  await expectJoined([container, await site.start("a", "mesh://?open&peers=10.77.0.2:7000")]);
 });
 
 test("across VLANs, with a seed", async (context) => {

@@ -8,9 +8,9 @@ import { Site } from "./site.ts";
 test("a seed whose newest program is paused", async (context) => {
   const site = await Site.open(context, { near: ["a"], far: ["b"] });
   const seed = await site.start("a");
-  const paused = await site.start("a", "mesh://other", "paused");
+  const paused = await site.start("a", "mesh://other?open", "paused");
   process.kill(Number(paused.processId), "SIGSTOP");
-  await expectWorking([seed, await site.start("b", "mesh://?peers=10.77.0.1")]);
+  await expectWorking([seed, await site.start("b", "mesh://?open&peers=10.77.0.1")]);
   process.kill(Number(paused.processId), "SIGCONT");
 });
 
@@ -21,7 +21,7 @@ test("forbidden beacons are reported, and leave the state incomplete", async (co
   const member = await site.start("a");
   await member.reports(/cannot send beacons.*EPERM/);
   expect(await member.call("firstState")).toMatchObject({ isComplete: false });
-  const seeded = await site.start("a", "mesh://other?peers=10.77.0.2", "seeded");
+  const seeded = await site.start("a", "mesh://other?open&peers=10.77.0.2", "seeded");
   await seeded.reports(/the seed 10.77.0.2 does not answer.*EPERM/);
   await site.sh("a", "nft delete table ip wall");
   await expectWorking([member, await site.start("b")]);

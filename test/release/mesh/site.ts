@@ -125,7 +125,7 @@ export class Site {
   }
 
   /** Starts a member without waiting for it. */
-  launch(hostName: string, url = "mesh://", name = hostName): Member {
+  launch(hostName: string, url = "mesh://?open", name = hostName): Member {
     const member = new Member(name, this.lan.host(hostName), url);
     this.#stops.push(() => member[Symbol.asyncDispose]());
     return member;

@@ -2,7 +2,7 @@
 import { blockWith } from "../../support/manual.ts";
 
 /** Defines `Image`, and the plexus `robot`. */
-export const recipe = blockWith("docs/guide.md", "mesh://video");
+const recipe = blockWith("docs/guide.md", "mesh://video");
 
 /** The recipe with other URLs. */
 export function recipeAt(mainUrl: string, videoUrl: string): string {

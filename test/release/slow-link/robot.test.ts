@@ -8,7 +8,6 @@ import { LineProgram } from "../../services/interop/line-program.ts";
 import { Site } from "../mesh/site.ts";
 import {
   oneTransport,
-  recipe,
   recipeAt,
   recorderProgram,
   robotProgram,
@@ -63,7 +62,7 @@ async function openSite(context: TestContext, link: "slow" | "fast") {
 
 /** The URLs of the robot and the station. */
 const urls = {
-  mesh: () => ["mesh://", "mesh://"],
+  mesh: () => ["mesh://?open", "mesh://?open"],
   pair: (port) => [`pair://10.77.0.1:${port}?bind`, `pair://10.77.0.1:${port}`],
   pubsub: (port) => [
     `pubsub://10.77.0.1:${port}?peers=10.77.0.2:${port}`,
@@ -116,24 +115,25 @@ test.concurrent.for(["mesh", "pair", "pubsub"] as const)(
 
 test.concurrent("the incident also names the recipe for a passive subscriber", async (context) => {
   const { site, start } = await openSite(context, "slow");
-  const robot = start("robot", oneTransport("mesh://") + robotProgram(1));
-  start("robot", oneTransport("mesh://") + stationProgram());
-  start("station", oneTransport("mesh://", { watches: "messages" }) + recorderProgram);
+  const robot = start("robot", oneTransport("mesh://?open") + robotProgram(1));
+  start("robot", oneTransport("mesh://?open") + stationProgram());
+  start("station", oneTransport("mesh://?open", { watches: "messages" }) + recorderProgram);
   await expectIncident(site, robot);
 });
 
 test("for a slow handler, the incident's other remedy works", async (context) => {
   const { site, start } = await openSite(context, "fast");
-  const blocked = start("robot", oneTransport("mesh://before") + robotProgram(1));
-  start("station", oneTransport("mesh://before") + stationProgram(500, "block"));
-  const robot = start("robot", oneTransport("mesh://after") + robotProgram(1));
-  const station = start("station", oneTransport("mesh://after") + stationProgram(500));
+  const blocked = start("robot", oneTransport("mesh://before?open") + robotProgram(1));
+  start("station", oneTransport("mesh://before?open") + stationProgram(500, "block"));
+  const robot = start("robot", oneTransport("mesh://after?open") + robotProgram(1));
+  const station = start("station", oneTransport("mesh://after?open") + stationProgram(500));
   await expectIncident(site, blocked);
   await expectPromptCommands(site, robot, station);
 });
 
 test("with the recipe, commands are prompt, and a fast link keeps the full rate", async (context) => {
   const { site, start } = await openSite(context, "slow");
+  const recipe = recipeAt("mesh://?open", "mesh://video?open");
   const robot = start("robot", recipe + robotProgram(2));
   const recorder = start("robot", recipe + recorderProgram);
   const station = start("station", recipe + stationProgram());

@@ -36,7 +36,7 @@ test.for([
   ["pair", "linux", "windows"],
 ] as const)("%s carries a message from %s to %s", async ([scheme, from, to]) => {
   const isPair = scheme === "pair";
-  const url = isPair ? `pair://${site[to].address}:5580` : `${scheme}://`;
+  const url = isPair ? `pair://${site[to].address}:5580` : `${scheme}://?open`;
   const subscriber = site.node(site[to], "subscriber.mjs", isPair ? `${url}?bind` : url);
   await site.node(site[from], "publisher.mjs", url).succeeds();
   await expect.poll(subscriber.output).toContain(reading);
@@ -57,7 +57,7 @@ test("`serve --log` restores a value after a kill, and continues its log", async
   const token = "a-token-for-the-tests-under-wine";
   await writeFile(join(site.project, "admin.token"), token, { mode: 0o600 });
   const options = ["--log", "Gär log.mcap", "--max-size", "1GB", "--token-file", "admin.token"];
-  const serve = (): Program => site.node(site.windows, plexo, "serve", "mesh://", ...options);
+  const serve = (): Program => site.node(site.windows, plexo, "serve", "mesh://?open", ...options);
   const entry = async (): Promise<unknown> => {
     const url = "http://127.0.0.1:5590/state/dev.brewery.Temperature.json/Gärtank";
     const init = JSON.stringify({ headers: { authorization: `Bearer ${token}` } });

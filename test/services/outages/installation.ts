@@ -154,7 +154,7 @@ export class Installation {
       case "multicast":
         for (const host of this.#site.lan.hosts)
           await host.ip("route", "add", "default", "dev", "eth0");
-        return shared("multicast://");
+        return shared("multicast://?open");
       case "MQTT": {
         const { file, env } = await setUpMosquitto();
         writeFileSync(join(this.folder, "broker.conf"), "listener 1883\nallow_anonymous true\n");
@@ -166,8 +166,8 @@ export class Installation {
         return shared(`nats://${address}`);
       case "a bridge": {
         const { serve } = await this.#openRoute("NATS");
-        this.start("pi", [...plexo, "bridge", "mesh://", serve, "--topic", "dev.brewery.>"]);
-        return { sensor: "mesh://", serve };
+        this.start("pi", [...plexo, "bridge", "mesh://?open", serve, "--topic", "dev.brewery.>"]);
+        return { sensor: "mesh://?open", serve };
       }
     }
   }

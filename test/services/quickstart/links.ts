@@ -56,7 +56,7 @@ export const links = {
     }
     const site = await Site.open(context, { near: ["cellar", "office"] });
     await site.makeWireless(delayMs, 0);
-    const url = "multicast://?interface=eth0";
+    const url = "multicast://?open&interface=eth0";
     return {
       publisher: { url, host: site.lan.host("cellar") },
       subscriber: { url, host: site.lan.host("office") },

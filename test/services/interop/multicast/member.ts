@@ -31,6 +31,8 @@ export interface MemberOptions {
   /** The Python that runs the original; undefined if none of its nodes takes part. */
   readonly python: string | undefined;
   readonly heartbeatIntervalMs: number;
+  /** Only for `ours`. Default: a constructor with the address of the host. */
+  readonly url?: MulticastSettings["url"];
 }
 
 export class Member extends LineProgram<Line> {
@@ -43,13 +45,15 @@ export class Member extends LineProgram<Line> {
   readonly #probed = new Set<string>();
   #peerCount = 0;
 
-  constructor({ kind, host, python, heartbeatIntervalMs }: MemberOptions) {
+  constructor({ kind, host, python, heartbeatIntervalMs, url }: MemberOptions) {
     const settings: MulticastSettings = {
       name: host.name,
       interface: host.address,
       network: "239.255.0.0/16",
       port: 5560,
       heartbeatIntervalMs,
+      // The previous release refuses these options.
+      ...(kind === "ours" && { open: true, url }),
     };
     const command = [...programOf(kind, python), JSON.stringify(settings)] as const;
     super(`${kind}, ${host.name},`, host.command(command), patienceMs);

@@ -44,7 +44,7 @@ async function play(company: Company, python: string): Promise<void> {
   await using newer = company === "beside a newer node of ours" ? startOther() : undefined;
   await Promise.all(types.map(async (type) => newer?.adapt(type)));
 
-  const command = commandOf("ours", "multicast-publisher", "multicast://?interface=eth0");
+  const command = commandOf("ours", "multicast-publisher", "multicast://?open&interface=eth0");
   const [file, ...args] = lan.host("publisher").command([...command, `${messageCount}`]);
   const publisher = spawn(file, args, { stdio: ["pipe", "pipe", "inherit"] });
   const closed = once(publisher, "close");

@@ -35,7 +35,12 @@ export class Inhabitant extends LineProgram<Line> {
   readonly heard = new Set<string>();
 
   constructor({ host, options = {}, types = [], filesMax }: Inhabiting) {
-    const node = [process.execPath, program, JSON.stringify(options), ...types] as const;
+    const node = [
+      process.execPath,
+      program,
+      JSON.stringify({ open: true, ...options }),
+      ...types,
+    ] as const;
     const limit = ["sh", "-c", `ulimit -n ${filesMax}; exec "$@"`, "sh"] as const;
     super(
       `the node on ${host.name}`,

@@ -30,6 +30,7 @@ export function openNode(settings: EpgmSettings): Promise<EpgmNode> {
   return openEpgm(
     {
       interface: settings.interface,
+      open: true,
       family: settings.group.includes(":") ? "IPv6" : "IPv4",
       port: settings.port,
       bitsPerSecond: settings.kilobitsPerSecond * 1_000,

@@ -1,5 +1,5 @@
 /** A node of the multicast ganglion that executes the commands on its standard input. */
-import type { Neuron } from "plexo";
+import { type Neuron, openGanglion } from "plexo";
 import { MulticastGanglion } from "plexo/multicast";
 import { commandsOf, say } from "./exchange.ts";
 import { stranger } from "./forms.ts";
@@ -12,6 +12,9 @@ export interface MulticastSettings {
   readonly network: string;
   readonly port: number;
   readonly heartbeatIntervalMs: number;
+  readonly open?: true;
+  /** Replaces all settings but the name. */
+  readonly url?: `multicast://${string}` | undefined;
 }
 
 export type MulticastCommand =
@@ -19,8 +22,8 @@ export type MulticastCommand =
   | { readonly type: string; readonly texts: readonly (number | string)[] };
 
 // "as": the harness writes the options, and the ganglion checks them.
-const { name, ...options } = JSON.parse(process.argv[2] ?? "") as MulticastSettings;
-await using node = new MulticastGanglion(options);
+const { name, url, ...options } = JSON.parse(process.argv[2] ?? "") as MulticastSettings;
+await using node = url === undefined ? new MulticastGanglion(options) : await openGanglion(url);
 node.on("incident", ({ kind, reason, message }) => say("incident", { kind, reason, message }));
 await node.opened;
 let peerCount: number | undefined;
