@@ -23,6 +23,7 @@ import { keptCasesOf } from "./kept/cases.ts";
 import { keptVersionCasesOf } from "./kept/versions.ts";
 import { multicastCasesOf } from "./multicast/cases.ts";
 import { newPublisherCasesOf } from "./multicast/new-publisher.ts";
+import { reachCasesOf } from "./multicast/reach.ts";
 import { ours } from "./ours.ts";
 import type { Peer } from "./peer.ts";
 import { placeCases } from "./places/cases.ts";
@@ -105,6 +106,7 @@ const multicastCases = (
     ? []
     : [
         ...newPublisherCasesOf(originalWithEpgm?.python),
+        ...reachCasesOf(originalWithEpgm?.python),
         ...(isQuick ? [] : multicastCasesOf(originalWithEpgm?.python)),
       ]
 ).filter(({ name }) => isWanted(name));

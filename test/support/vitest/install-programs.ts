@@ -38,6 +38,7 @@ type IsSelected = (...prefixes: readonly string[]) => boolean;
 
 /** Programs for single files, by the prefix of the file. If one is missing, its file fails or skips. */
 const tools: Readonly<Record<string, () => Promise<unknown>>> = {
+  "hosts/": () => Promise.all([setUpNamespaces(), setUpPythonClient()]),
   "mcap/": setUpMcap,
   "mqtt/requests.": setUpPaho,
   "mqtt/routes.": setUpMicroPython,
