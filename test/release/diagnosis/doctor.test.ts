@@ -121,7 +121,7 @@ describe("plexo doctor", () => {
     ]);
     for (const each of commands) await host.nft(each.slice("nft ".length));
     expect(await notes("mesh")).toEqual([]);
-    expect((await notes("key"))[0]?.text).toMatch(/^Without a key, a mesh .* is open/);
+    expect((await notes("key"))[0]?.text).toMatch(/^Without a key, mesh.* stay on this machine/);
     expect(await notes("key", ["env", "PLEXO_KEY=/no/such"])).toMatchObject([{ state: "wrong" }]);
   });
 

@@ -34,19 +34,16 @@ function start(context: TestContext, host: Host, script: string) {
 }
 
 test("each command that is alone on the default transport names the mesh", async (context) => {
-  const site = await Site.open(context, { near: ["a", "b"] });
-  await site.sh("b", "ip route add default dev eth0");
+  const site = await Site.open(context, { near: ["a"] });
+  const host = site.lan.host("a");
   const folder = dirname(site.makeKey());
-  const run = (args: string) =>
-    start(context, site.lan.host("b"), `cd "${folder}"; exec ${plexo} ${args}`);
-  const hint = "--via mesh://cellar";
-  const early = run(`echo ${topic}`);
-  await early.prints("no message yet");
-  start(context, site.lan.host("a"), `PLEXO_VIA=mesh://cellar exec ${example("sensor")}`);
-  await early.prints(hint);
-  await early.stop();
+  const run = (args: string) => start(context, host, `cd "${folder}"; exec ${plexo} ${args}`);
+  const startSensor = (url: string) =>
+    start(context, host, `PLEXO_VIA=${url} exec ${example("sensor")}`).prints("sent 1");
+  await startSensor("mesh://cellar");
   await run(`record ${topic} --count 1 -o one.mcap --via mesh://cellar`).ended;
   for (const args of [
+    `echo ${topic}`,
     `send ${topic} 1 --wait 100ms`,
     `ask ${topic} 1 --timeout 100ms`,
     `answer ${topic} -- cat`,
@@ -54,38 +51,41 @@ test("each command that is alone on the default transport names the mesh", async
     `record ${topic} --for 100ms -o none.mcap`,
     "play one.mcap --live",
     "ls",
-    "bridge multicast:// 'pair://127.0.0.1:7000?bind'",
-    "serve multicast://",
   ]) {
     const command = run(args);
-    await command.prints(
-      args.includes("multicast:") ? `npx plexo ${args.split(" ")[0]} mesh://cellar` : hint,
-    );
+    await command.prints("--via mesh://cellar");
     await command.stop();
   }
   expect(await run(`echo ${topic} --for 100ms --quiet`).ended).not.toContain("mesh");
-  await start(
-    context,
-    site.lan.host("b"),
-    `PLEXO_VIA=multicast:// exec ${example("sensor")}`,
-  ).prints("sent 1");
+  await startSensor("mesh://");
   expect(await run(`echo ${topic} --count 10`).ended).not.toContain("mesh");
 });
 
-test.for(["mesh", "multicast"])(
-  "commands print how to reach %s on loopback",
-  async (scheme, context) => {
+test("only a command that may use the network names a mesh on another host", async (context) => {
+  const site = await Site.open(context, { near: ["a", "b"] });
+  const sensor = `PLEXO_VIA="mesh://cellar?open" exec ${example("sensor")}`;
+  await start(context, site.lan.host("a"), sensor).prints("sent 1");
+  const run = (args: string) => start(context, site.lan.host("b"), `exec ${plexo} ${args}`).ended;
+  expect(await run("ls")).not.toContain("cellar");
+  const [, suggested] = /use: npx plexo (.*)/.exec(await run('ls --via "mesh://?open"')) ?? [];
+  expect(suggested).toBe('ls --via "mesh://cellar?open"');
+  expect(await run(`${suggested}`)).toContain(topic);
+});
+
+test.for(["mesh://cellar", "multicast://"])(
+  "commands print how to reach %s on their host",
+  async (url, context) => {
     const site = await Site.open(context, { near: ["a"] });
     await site.sh("a", "ip route add default dev eth0");
     const host = site.lan.host("a");
     const run = (args: string) => start(context, host, `exec ${plexo} ${args}`).ended;
-    const url = `${scheme}://?interface=127.0.0.1`;
     await start(context, host, `PLEXO_VIA="${url}" exec ${example("sensor")}`).prints("sent 1");
-    const [, suggested] = /use: npx plexo (.*)/.exec(await run("ls")) ?? [];
-    expect(suggested).toBe(`ls --via "${url}"`);
-    expect(await run(`${suggested}`)).toContain(topic);
-    expect(await run("doctor")).toContain(suggested);
-    expect(await run(`echo ${topic} --for 100ms`)).toContain(`--for 100ms --via "${url}"`);
+    for (const command of ["ls", "doctor"]) {
+      const [, suggested] = /use: npx plexo (.*)/.exec(await run(command)) ?? [];
+      expect(suggested, command).toContain(url);
+      expect(await run(`${suggested}`), command).toContain(topic);
+    }
+    expect(await run(`echo ${topic} --for 100ms`)).toContain(`--for 100ms --via ${url}`);
     const findings = await run(`why ${topic}`);
     expect(findings).toContain(url);
     expect(findings).not.toContain("VLAN");
@@ -97,7 +97,7 @@ test("why names a public address only if the mesh has no key", async (context) =
   await site.sh("a", "ip address add 203.0.113.1/24 dev eth0");
   const why = (url: string) =>
     start(context, site.lan.host("a"), `exec ${plexo} why ${topic} --via "${url}"`).ended;
-  expect(await why("mesh://")).toContain("public address 203.0.113.1");
+  expect(await why("mesh://?open")).toContain("public address 203.0.113.1");
   expect(await why(`mesh://?key=${site.makeKey()}`)).not.toContain("public address");
 });
 

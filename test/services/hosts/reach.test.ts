@@ -95,6 +95,7 @@ describe.for(transports)("$url", ({ url, className }) => {
     const via = url === "mesh://" ? [] : ["--via", url];
     const commands = [["ls"], ["why", topic], ["ask", topic, "1", "--timeout", "2s"]] as const;
     const programs = commands.map((args) => hosts.command("home", [...args, ...via]));
+    programs.push(hosts.command("home", ["doctor"]));
     await Promise.all(programs.map(({ ended }) => ended));
     expect(await packets()).toEqual(noPackets);
     for (const { name, stdout, stderr } of programs) {
