@@ -10,7 +10,7 @@ import { Site } from "../../release/mesh/site.ts";
 import { endWithUs } from "../../support/end-with-us.ts";
 import { pythonClientEnv, setUpPythonClient } from "../../support/set-up/python-client.ts";
 
-export type HostName = "home" | "neighbour" | "stranger";
+type HostName = "home" | "neighbour" | "stranger";
 type Environment = Readonly<Record<string, string>>;
 
 export interface Program {
@@ -94,6 +94,7 @@ export class Hosts {
         program[stream] += text;
       });
     }
+    this.#context.onTestFailed(() => this.site.print(`${name} on ${host}: ${program.stderr}`));
     return program;
   }
 }

@@ -4,13 +4,13 @@ import type { Lan } from "../interop/epgm/lan.ts";
 /** The kernel sends ICMPv6 by itself, for some seconds after a link has come up. */
 const rules = `
   meta l4proto ipv6-icmp accept
-  ether type arp counter name arp accept
-  meta l4proto igmp counter name igmp accept
-  meta l4proto udp counter name udp accept
-  meta l4proto tcp counter name tcp accept
+  ether type arp counter name ARP accept
+  meta l4proto igmp counter name IGMP accept
+  meta l4proto udp counter name UDP accept
+  meta l4proto tcp counter name TCP accept
   counter name other`;
 
-export const noPackets = { arp: 0, igmp: 0, udp: 0, tcp: 0, other: 0 };
+export const noPackets = { ARP: 0, IGMP: 0, UDP: 0, TCP: 0, other: 0 };
 export type PacketCounts = typeof noPackets;
 
 /** Counts at the switch's port of the first host. @returns A function that reads the counters. */

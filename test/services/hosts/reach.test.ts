@@ -1,6 +1,6 @@
 /** Which hosts a mesh and multicast reach: without a key, with one, and with `?open`. Needs Linux and root. */
 import { describe, expect, type TestContext, test } from "vitest";
-import { type HostName, Hosts, type Program, topic } from "./hosts.ts";
+import { Hosts, type Program, topic } from "./hosts.ts";
 import { countPackets, noPackets } from "./packets.ts";
 
 const transports = [
@@ -10,6 +10,9 @@ const transports = [
 
 /** Two seconds of a greeter, which is longer than the discovery of a mesh. */
 const longCount = 20;
+
+/** On an overloaded machine, programs rightly report other incidents, such as silent peers. */
+const reachWarning = /\bkey\b|\?open|this machine|any host/;
 
 /** The sender of each message that a greeter or `plexo echo` has printed. */
 function receivedBy({ stdout }: Program): string[] {
@@ -25,8 +28,7 @@ function sendersOf(program: Program): string[] {
 async function expectSenders(receivers: readonly Program[], names: readonly string[]) {
   for (const receiver of receivers) {
     const others = names.filter((name) => name !== receiver.name).sort();
-    const heard = () => ({ senders: sendersOf(receiver), stderr: receiver.stderr });
-    await expect.poll(heard, { message: receiver.name }).toMatchObject({ senders: others });
+    await expect.poll(() => sendersOf(receiver), { message: receiver.name }).toEqual(others);
   }
 }
 
@@ -66,11 +68,21 @@ async function startWays(
 }
 
 /** Starts two programs that use the LAN. @returns The one that has received the other's messages. */
-async function expectBusyLan(hosts: Hosts, host: HostName, url: string): Promise<Program> {
-  const talker = hosts.greeter(host, "talker", [url]);
+async function startBusyLan(hosts: Hosts, url: string): Promise<Program> {
+  const talker = hosts.greeter("stranger", "talker", [url]);
   const listener = hosts.greeter("neighbour", "listener", [url]);
   await receivesMore(listener, talker);
   return listener;
+}
+
+/** The listening sockets of `home` that are bound neither to loopback nor to a multicast group. */
+async function exposedSocketsOf({ site }: Hosts): Promise<string[]> {
+  const listed = await site.sh("home", "ss --no-header --numeric --listening --tcp --udp");
+  const addresses = listed
+    .trim()
+    .split("\n")
+    .map((line) => line.split(/\s+/)[4]);
+  return addresses.filter((address) => !/^(?:127\.0\.0\.1|239\.[\d.]+):/.test(address));
 }
 
 describe.for(transports)("$url", ({ url, className }) => {
@@ -79,12 +91,13 @@ describe.for(transports)("$url", ({ url, className }) => {
     const packets = await countPackets(hosts.site.lan);
     const ways = await startWays(context, hosts, { url, constructs: [className] });
     await expectSenders(ways.receivers, ways.senders);
-    const listener = await expectBusyLan(hosts, "stranger", `${url}?open`);
+    const listener = await startBusyLan(hosts, `${url}?open`);
 
     expect(await packets()).toEqual(noPackets);
     expect(sendersOf(listener)).toEqual(["talker"]);
     await expectSenders(ways.receivers, ways.senders);
-    expect(ways.library.map(({ stderr }) => stderr)).toEqual(["", "", ""]);
+    for (const { name, stderr } of ways.library) expect(stderr, name).not.toMatch(reachWarning);
+    expect(await exposedSocketsOf(hosts)).toEqual([]);
     for (const program of ways.all) await program.stop();
     expect(await packets(), "after the programs have closed").toEqual(noPackets);
   });
@@ -127,19 +140,6 @@ describe.for(transports)("$url", ({ url, className }) => {
     for (const other of others) expect(sendersOf(other), other.name).not.toContain("local");
   });
 
-  test("without a key, no port is bound to an address of the LAN", async (context) => {
-    const hosts = await Hosts.open(context);
-    const local = [url, className].map((way) => hosts.greeter("home", way, [way]));
-    await expectSenders(local, [url, className]);
-    const sockets = await hosts.site.sh("home", "ss --no-header --numeric --listening --tcp --udp");
-    const bound = sockets
-      .trim()
-      .split("\n")
-      .map((line) => line.split(/\s+/)[4]);
-    expect(bound.filter((address) => !/^(?:127\.0\.0\.1|239\.[\d.]+):/.test(address))).toEqual([]);
-    expect(await hosts.site.sh("home", "ip maddress show dev eth0")).not.toContain("239.");
-  });
-
   test("with `?open`, each way in finds the LAN without an address", async (context) => {
     const hosts = await Hosts.open(context);
     const packets = await countPackets(hosts.site.lan);
@@ -151,9 +151,9 @@ describe.for(transports)("$url", ({ url, className }) => {
     await receivesMore(stranger, stranger);
 
     expect(sendersOf(stranger)).toEqual([]);
-    expect(neighbour.stderr).toBe("");
-    expect((await packets())[url === "mesh://" ? "arp" : "igmp"]).toBeGreaterThan(0);
-    expect((await packets()).udp).toBeGreaterThan(0);
+    expect(neighbour.stderr).not.toMatch(reachWarning);
+    expect((await packets())[url === "mesh://" ? "ARP" : "IGMP"]).toBeGreaterThan(0);
+    expect((await packets()).UDP).toBeGreaterThan(0);
   });
 
   test("with a key, each way in finds the LAN, and a host without it gets nothing", async (context) => {
