@@ -1,5 +1,5 @@
 /**
- * `node greeter.js NAME WAY [OPTIONS]`: publishes its name ten times a second, and prints each name that it receives.
+ * `node greeter.js NAME WAY [OPTIONS]`: publishes its name four times a second, and prints each name that it receives.
  * WAY is the URL of a transport or of `plexo serve`, or the name of a ganglion's class with its options as JSON.
  */
 import { readFileSync } from "node:fs";
@@ -22,7 +22,7 @@ function open() {
 
 const plexus = await open();
 plexus.react(Hello, (sender) => console.log(JSON.stringify(sender)));
-const timer = setInterval(() => plexus.transmit(Hello, name).catch(console.error), 100);
+const timer = setInterval(() => plexus.transmit(Hello, name).catch(console.error), 250);
 process.once("SIGTERM", () => {
   clearInterval(timer);
   void plexus.close();

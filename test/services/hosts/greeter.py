@@ -15,4 +15,4 @@ with connect_blocking(url) as client:
     client.react(Hello, lambda sender: print(json.dumps(sender), flush=True))
     while True:
         client.transmit(Hello, name)
-        time.sleep(0.1)
+        time.sleep(0.25)

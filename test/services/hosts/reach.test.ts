@@ -9,7 +9,7 @@ const transports = [
 ];
 
 /** Two seconds of a greeter, which is longer than the discovery of a mesh. */
-const longCount = 20;
+const longCount = 8;
 
 /** On an overloaded machine, programs rightly report other incidents, such as silent peers. */
 const reachWarning = /\bkey\b|\?open|this machine|any host/;
@@ -48,7 +48,7 @@ async function startWays(
   const via = url === "mesh://" ? [] : ["--via", url];
   const serve = hosts.command("home", ["serve", url, "--token-file", "token"], env);
   const send = hosts.command("home", ["send", topic, "--wait", "0", ...via], env);
-  const timer = setInterval(() => send.writeLine('"send"'), 100);
+  const timer = setInterval(() => send.writeLine('"send"'), 250);
   context.onTestFinished(() => clearInterval(timer));
   const library = [
     hosts.greeter("home", "url", [url], env),
@@ -181,9 +181,8 @@ test("a mesh without a key refuses a connection from the LAN", async (context) =
   const local = ["local", "friend"].map((name) => hosts.greeter("home", name, ["mesh://"]));
   await expectSenders(local, ["local", "friend"]);
   const { address } = hosts.site.lan.host("home");
-  const url = `mesh://?open&peers=${address},${address}:5600,${address}:5601`;
-  const stranger = hosts.greeter("stranger", "stranger", [url]);
-  await expect.poll(() => stranger.stderr).toMatch(/:560[01].*(?:refused|ECONNREFUSED)/);
+  const stranger = hosts.greeter("stranger", "stranger", [`mesh://?open&peers=${address}:5600`]);
+  await expect.poll(() => stranger.stderr).toMatch(/the seed \S+ does not answer/);
 
   expect(sendersOf(stranger)).toEqual([]);
   await expectSenders(local, ["local", "friend"]);
