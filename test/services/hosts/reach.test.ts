@@ -47,6 +47,10 @@ async function startWays(
   // That is the command's default.
   const via = url === "mesh://" ? [] : ["--via", url];
   const serve = hosts.command("home", ["serve", url, "--token-file", "token"], env);
+  await expect.poll(() => serve.stdout + serve.stderr).toContain("http://");
+  const client = hosts.greeter("home", "client", ["ws://127.0.0.1:5590"]);
+  // The server loads modules for its first client, and would meanwhile miss handshakes on a busy machine.
+  await expect.poll(() => receivedBy(client)).toContain("client");
   const send = hosts.command("home", ["send", topic, "--wait", "0", ...via], env);
   const timer = setInterval(() => send.writeLine('"send"'), 250);
   context.onTestFinished(() => clearInterval(timer));
@@ -56,8 +60,6 @@ async function startWays(
     await hosts.pythonGreeter("home", url, env),
   ];
   const echo = hosts.command("home", ["echo", topic, ...via], env);
-  await expect.poll(() => serve.stdout + serve.stderr).toContain("http://");
-  const client = hosts.greeter("home", "client", ["ws://127.0.0.1:5590"]);
   return {
     library,
     receivers: [...library, echo, client],
@@ -181,9 +183,14 @@ test("a mesh without a key refuses a connection from the LAN", async (context) =
   const local = ["local", "friend"].map((name) => hosts.greeter("home", name, ["mesh://"]));
   await expectSenders(local, ["local", "friend"]);
   const { address } = hosts.site.lan.host("home");
-  const stranger = hosts.greeter("stranger", "stranger", [`mesh://?open&peers=${address}:5600`]);
+  const packets = await countPackets(hosts.site.lan);
+  const url = `mesh://?open&peers=${address},${address}:5600`;
+  const stranger = hosts.greeter("stranger", "stranger", [url]);
+  // The resets of the kernel show that the stranger has dialled.
+  await expect.poll(async () => (await packets()).TCP).toBeGreaterThan(0);
   await expect.poll(() => stranger.stderr).toMatch(/the seed \S+ does not answer/);
 
+  expect((await packets()).UDP).toBe(0);
   expect(sendersOf(stranger)).toEqual([]);
   await expectSenders(local, ["local", "friend"]);
 });
