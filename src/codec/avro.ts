@@ -14,6 +14,7 @@ import { checkOptions, type OptionTable } from "../util/checks/options.ts";
 import { CodecError, UsageError } from "../util/errors.ts";
 import { markStateless } from "../util/stateless-codecs.ts";
 import { reasonOf } from "../util/text/failure-reason.ts";
+import { type BudgetOptions, valuesMaxOf } from "../util/value-budget.ts";
 import { AvroReader } from "./avro/avro-reader.ts";
 import { AvroWriter } from "./avro/avro-writer.ts";
 import { type AvroSchema, type AvroType, type Avsc, loadAvsc } from "./avro/library.ts";
@@ -33,7 +34,7 @@ import type { Obstacle, ObstacleFinder, Schema } from "./schema.ts";
 export type { AvroSchema };
 
 /** Options of `avroCodec`. */
-export interface AvroOptions extends DepthOptions {
+export interface AvroOptions extends DepthOptions, BudgetOptions {
   /**
    * Other versions of the schema whose messages are also accepted, by Avro's schema resolution. Only
    * messages that do not name their schema need it, such as those of non-plexo clients. Default: none.
@@ -48,6 +49,7 @@ export interface AvroOptions extends DepthOptions {
 
 const optionTable: OptionTable<AvroOptions> = {
   depthMax: "a number",
+  valuesMax: "a number",
   writers: "an array",
   int64: "a string",
 };
@@ -77,6 +79,7 @@ interface Version {
 export function avroCodec<T = unknown>(schema: AvroSchema, options: AvroOptions = {}): Codec<T> {
   checkOptions("avroCodec", options, optionTable);
   const depthMax = depthMaxOf(options, 1_000);
+  const valuesMax = valuesMaxOf(options);
   const avsc = loadAvsc();
   const int64 = checkChoice("int64", options.int64 ?? "number", ["number", "bigint"]);
   const type = typeOf(avsc, schema);
@@ -97,7 +100,8 @@ export function avroCodec<T = unknown>(schema: AvroSchema, options: AvroOptions 
       heads.some((each) => beginsWith(bytes, each));
     const version = announced && isOfPayload(announced) ? announced : versions.find(isOfPayload);
     if (version === undefined) throw unknownWriter(bytes);
-    const place = new ValuePath(depthMax);
+    const place = new ValuePath(depthMax, valuesMax);
+    place.budget.spend(1);
     try {
       const source = new AvroReader(bytes, place);
       source.at = headBytes;
@@ -132,7 +136,7 @@ export function avroCodec<T = unknown>(schema: AvroSchema, options: AvroOptions 
       text: JSON.stringify(exported, undefined, 2),
       obstaclesFrom: (writer) => obstaclesOf(avsc, type, exported, writer),
       obstacleFinderFor(writer, outer) {
-        const find = obstacleFinderOf(avsc, exported, writer, depthMax);
+        const find = obstacleFinderOf(avsc, exported, writer, depthMax, valuesMax);
         return (payload) => tap.unwrap(outer, payload).flatMap(find);
       },
       decoderFor(writer, decode) {
@@ -214,6 +218,7 @@ function obstacleFinderOf(
   exported: unknown,
   writer: Schema,
   depthMax: number,
+  valuesMax: number,
 ): ObstacleFinder {
   const type = typeOf(avsc, withoutDefaults(writer));
   const { rules, outsideRecords } = changesOfMeaning(exported, parseBounded(writer.text));
@@ -221,7 +226,7 @@ function obstacleFinderOf(
   return (bytes) => [
     ...outsideRecords,
     ...rules.obstaclesIn(bytes, (observe) => {
-      const source = new AvroReader(bytes, new ValuePath(depthMax));
+      const source = new AvroReader(bytes, new ValuePath(depthMax, valuesMax));
       source.at = headBytes;
       source.observe = observe;
       read(source);

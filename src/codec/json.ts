@@ -12,7 +12,7 @@
  * A value is first inspected and then written, so getters and proxies are read twice. They must
  * return the same value both times, because the second one is written unchecked.
  *
- * It reads JSON from any source, with two limits: the depth of nesting (`depthMax`), and numbers.
+ * It reads JSON from any source, with three limits: `valuesMax`, `depthMax`, and numbers.
  * Numbers beyond the largest double are refused, and so are integers that no double holds exactly,
  * so that only fractions are ever rounded. An integer written the way JavaScript writes a double,
  * such as 9223372036854776000, is read as that double.

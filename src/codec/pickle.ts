@@ -8,8 +8,10 @@
  *
  * docs/protocols/codecs.md lists the matching types.
  */
+
 import { checkOptions, type OptionTable } from "../util/checks/options.ts";
 import { markStateless } from "../util/stateless-codecs.ts";
+import { type BudgetOptions, ValueBudget, valuesMaxOf } from "../util/value-budget.ts";
 import type { Codec } from "./codec.ts";
 import { type DepthOptions, depthMaxOf } from "./data/depth.ts";
 import { namesIn } from "./pickle/class-names.ts";
@@ -27,9 +29,9 @@ import type { Shape, TypeOf } from "./shape.ts";
 export * from "./shape.ts";
 
 /** Options of `pickleCodec`. */
-export interface PickleOptions extends DepthOptions {}
+export interface PickleOptions extends DepthOptions, BudgetOptions {}
 
-const optionTable: OptionTable<PickleOptions> = { depthMax: "a number" };
+const optionTable: OptionTable<PickleOptions> = { depthMax: "a number", valuesMax: "a number" };
 
 const protocolHead = [0x80, 4] as const;
 const stop = 0x2e;
@@ -67,6 +69,7 @@ export function pickleCodec(shape: Shape = "any", options: PickleOptions = {}): 
   checkShape(shape, "the shape given to pickleCodec");
   checkOptions("pickleCodec", options, optionTable);
   const depthMax = depthMaxOf(options);
+  const valuesMax = valuesMaxOf(options);
   const names = namesIn(shape);
   const knows = (name: string): boolean => names.has(name) || ownNames.has(name);
   const classes = new Map(
@@ -89,8 +92,9 @@ export function pickleCodec(shape: Shape = "any", options: PickleOptions = {}): 
     },
     decode(bytes) {
       const budget = new Budget(bytes.length);
-      const parsed = readPickle(bytes, knows, budget);
-      return new Reader(names, depthMax, budget).read(shape, parsed);
+      const parsed = readPickle(bytes, knows, budget, new ValueBudget(valuesMax));
+      // References can make the value larger than the pickle, so it is counted again.
+      return new Reader(names, depthMax, budget, new ValueBudget(valuesMax)).read(shape, parsed);
     },
     get schema() {
       return schemaOfShape(shape, "Python");

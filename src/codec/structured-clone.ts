@@ -7,11 +7,13 @@
  * resizable ArrayBuffers, and arrays with more than 10,000 holes. A typed array is sent with its
  * own part of the buffer only. docs/protocols/codecs.md has the details.
  */
+
 import { deserialize, serialize } from "node:v8";
 import { checkOptions, type OptionTable } from "../util/checks/options.ts";
 import { CodecError, UsageError } from "../util/errors.ts";
 import { markStateless } from "../util/stateless-codecs.ts";
 import { reasonOf } from "../util/text/failure-reason.ts";
+import { type BudgetOptions, valuesMaxOf } from "../util/value-budget.ts";
 import type { Codec } from "./codec.ts";
 import { type DepthOptions, depthMaxOf } from "./data/depth.ts";
 import { checkShape } from "./shape/check-shape.ts";
@@ -25,9 +27,12 @@ import { type Scan, scanClone } from "./structured-clone/payload-scan.ts";
 export * from "./shape.ts";
 
 /** Options of `structuredCloneCodec`. */
-export interface StructuredCloneOptions extends DepthOptions {}
+export interface StructuredCloneOptions extends DepthOptions, BudgetOptions {}
 
-const optionTable: OptionTable<StructuredCloneOptions> = { depthMax: "a number" };
+const optionTable: OptionTable<StructuredCloneOptions> = {
+  depthMax: "a number",
+  valuesMax: "a number",
+};
 
 /**
  * Creates a codec without a shape. It trusts your type argument and validates nothing. Class
@@ -57,6 +62,7 @@ export function structuredCloneCodec(
   checkShape(shape, "the shape given to structuredCloneCodec");
   checkOptions("structuredCloneCodec", options, optionTable);
   const depthMax = depthMaxOf(options);
+  const valuesMax = valuesMaxOf(options);
   return markStateless({
     name: "structured-clone",
     encode(value) {
@@ -67,12 +73,12 @@ export function structuredCloneCodec(
         hasReferences: true,
       });
       const bytes = write(() => converter.convert(shape, value));
-      // The scan also rejects what the receiver would reject.
-      putStacksFirst(bytes, scanClone(bytes, depthMax).causesFirst);
+      // The scan also rejects what every receiver would reject.
+      putStacksFirst(bytes, scanClone(bytes, depthMax, Infinity).causesFirst);
       return bytes;
     },
     decode(bytes) {
-      const scan = scanClone(bytes, depthMax);
+      const scan = scanClone(bytes, depthMax, valuesMax);
       const trail = new ShapePath("payload", depthMax);
       const { hasReferences } = scan;
       const converter = new InstanceConverter({ trail, direction: "to instances", hasReferences });

@@ -1,6 +1,7 @@
 /** How a handler's failure reaches its requester, with a plexus or a client on either side. */
 
 import type { Failure } from "../protocol/requests/call-frame.ts";
+import { parseBoundedJson } from "../util/bounded-json.ts";
 import { encoding } from "../util/encoding-context.ts";
 import { AnswerError, CodecError } from "../util/errors.ts";
 import { because, reasonOf } from "../util/text/failure-reason.ts";
@@ -71,7 +72,9 @@ export function handlerError(
   const options = { thrownName, status, details: { topic, sender } };
   if (bytes.length === 0) return new AnswerError(message, options);
   try {
-    const data: unknown = codec ? codec.decode(bytes) : JSON.parse(new TextDecoder().decode(bytes));
+    const data: unknown = codec
+      ? codec.decode(bytes)
+      : parseBoundedJson(new TextDecoder().decode(bytes));
     return new AnswerError(message, { ...options, data });
   } catch (cause) {
     return new AnswerError(`${message} (its data cannot be read)`, { ...options, cause });

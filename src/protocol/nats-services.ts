@@ -5,6 +5,7 @@
  * reply with two headers.
  */
 
+import { parseBoundedJson } from "../util/bounded-json.ts";
 import { decodeUtf8 } from "./utf8.ts";
 
 export const serviceVerbs = ["PING", "INFO", "STATS"] as const;
@@ -80,7 +81,7 @@ const pubAckBytesMax = 1_024;
 
 function objectIn(json: Uint8Array): Readonly<Record<string, unknown>> {
   try {
-    const value: unknown = JSON.parse(decodeUtf8(json));
+    const value: unknown = parseBoundedJson(decodeUtf8(json));
     return typeof value === "object" && value !== null ? { ...value } : {};
   } catch {
     return {};

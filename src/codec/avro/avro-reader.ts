@@ -2,6 +2,7 @@
 
 import { Buffer, isUtf8 } from "node:buffer";
 import { CodecError } from "../../util/errors.ts";
+import { bytesCost, objectCost } from "../../util/value-budget.ts";
 import type { ValuePath } from "../data/value-path.ts";
 import type { RecordObserver } from "../record-rules.ts";
 import { readFloat32, readFloat64 } from "./floats.ts";
@@ -125,6 +126,7 @@ export class AvroReader {
   /** Returns a copy. */
   bytes(length: number = this.integer()): Uint8Array {
     const start = this.#skip(length);
+    this.place.budget.spend(bytesCost - 1);
     return Uint8Array.from(this.#bytes.subarray(start, this.at));
   }
 
@@ -141,6 +143,7 @@ export class AvroReader {
    */
   elements(read: () => void): void {
     this.place.descend();
+    this.place.budget.spend(objectCost - 1);
     for (let count = this.integer(); count !== 0; count = this.integer()) {
       const size = count < 0 ? this.integer() : undefined;
       const start = this.at;
@@ -149,6 +152,7 @@ export class AvroReader {
       if (this.#elementCount > this.#bytes.length + emptyElementCountMax) {
         throw this.refusal(`${count} elements, for which it is too short`);
       }
+      this.place.budget.spend(count);
       for (let left = count; left > 0; left -= 1) read();
       if (size !== undefined && this.at !== start + size) {
         throw this.refusal(`a block of ${this.at - start} bytes that announces ${size}`);

@@ -4,7 +4,9 @@
  * Source: Avro 1.12, "Schema Resolution". A mismatch that affects only some values, such as a
  * symbol missing from the reader's enum, is reported when such a value arrives.
  */
+
 import { UsageError } from "../../util/errors.ts";
+import { objectCost } from "../../util/value-budget.ts";
 import { tooLarge } from "../changes.ts";
 import type { RecordValue } from "../record-rules.ts";
 import { readUtf8 } from "../utf8.ts";
@@ -134,7 +136,10 @@ class Resolver {
     this.gaps.push(...found.gaps);
     const { read, type } = found;
     if (!isWrapped(reader) || type.typeName === "null") return read;
-    return (source) => ({ [type.branchName]: read(source) });
+    return (source) => {
+      source.place.budget.spend(objectCost);
+      return { [type.branchName]: read(source) };
+    };
   }
 
   #attempt(reader: AvroType, writer: AvroType): Resolution | { readonly reason: string } {
@@ -253,6 +258,7 @@ function recordReader(
     const values: unknown[] = [];
     source.place.descend();
     source.countFields(steps.length);
+    source.place.budget.spend(objectCost - 1 + names.length);
     let start = 0;
     for (const { name, read, index, isAgain } of steps) {
       if (isAgain) source.at = start;
@@ -305,6 +311,7 @@ function mapReader(read: Read): Read {
   return (source) => {
     const value: Record<string, unknown> = {};
     source.elements(() => {
+      source.place.budget.spend(1);
       const key = source.text();
       if (key === "__proto__") throw source.refusal("a key __proto__");
       try {

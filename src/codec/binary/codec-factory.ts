@@ -1,6 +1,8 @@
 /** Creates the functions `msgpackCodec` and `cborCodec`, which work with and without a schema. */
+
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { checkOptions, type OptionTable } from "../../util/checks/options.ts";
+import { type BudgetOptions } from "../../util/value-budget.ts";
 import type { Codec } from "../codec.ts";
 import {
   type AnyStepOptions,
@@ -16,7 +18,7 @@ import { type BinaryLibrary, makeBinaryCodec } from "./binary-codec.ts";
 import type { Packable } from "./packable.ts";
 
 /** Options of `msgpackCodec` and `cborCodec`. */
-export interface BinaryOptions {
+export interface BinaryOptions extends BudgetOptions {
   /** How deep arrays and objects may be nested. Default: 512; at most 1000. */
   readonly depthMax?: number | undefined;
   /**
@@ -37,7 +39,11 @@ export interface BinaryTransformOptions<Input, Output>
 
 interface AnyOptions extends BinaryOptions, AnyStepOptions {}
 
-const optionTable: OptionTable<BinaryOptions> = { depthMax: "a number", int64: "a string" };
+const optionTable: OptionTable<BinaryOptions> = {
+  depthMax: "a number",
+  valuesMax: "a number",
+  int64: "a string",
+};
 const schemaOptionTable: OptionTable<AnyOptions> = {
   ...optionTable,
   validate: "a string",

@@ -6,12 +6,17 @@
  * also change values: they drop a leading byte order mark, turn invalid UTF-8 into U+FFFD, and can
  * round a time up into the next day.
  */
+import { bytesCost, objectCost, ValueBudget } from "../../util/value-budget.ts";
 import { validationError } from "../data/validation-error.ts";
 import { readUtf8 } from "../utf8.ts";
 import { isSafeBigint } from "./value-helpers.ts";
 
 /** Longer strings go to TextDecoder, which is faster per byte but has a fixed cost. */
 const asciiBytesMax = 64;
+/** V8 stores a longer concatenation as a chain, with 32 bytes for each further character. */
+const flatBytesMax = 12;
+/** Reused arguments for `String.fromCharCode`. */
+const codesByLength: (number[] | undefined)[] = [];
 const noBytes = new Uint8Array(0);
 const noView = new DataView(noBytes.buffer);
 
@@ -21,6 +26,7 @@ export abstract class BinaryReader {
   #bytes: Uint8Array = noBytes;
   #view: DataView = noView;
   #at = 0;
+  #budget = new ValueBudget();
 
   /** @param int64 See `BinaryOptions`. */
   constructor(depthMax: number, int64: "auto" | "bigint") {
@@ -28,8 +34,10 @@ export abstract class BinaryReader {
     this.#int64 = int64;
   }
 
-  /** @throws {CodecError} unless `bytes` hold exactly one value. */
-  read(bytes: Uint8Array): unknown {
+  /** @throws {CodecError} unless `bytes` hold exactly one value, within the budget. */
+  read(bytes: Uint8Array, budget: ValueBudget): unknown {
+    budget.spend(1);
+    this.#budget = budget;
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#at = 0;
@@ -112,12 +120,13 @@ export abstract class BinaryReader {
   /** Returns a copy. `slice` would return a view for a Buffer. */
   protected bytes(byteCount: number): Uint8Array {
     const start = this.skip(byteCount);
+    this.spend(bytesCost - 1);
     return new Uint8Array(this.#bytes.subarray(start, start + byteCount));
   }
 
   protected text(byteCount: number): string {
     const start = this.skip(byteCount);
-    if (byteCount <= asciiBytesMax) {
+    if (byteCount <= flatBytesMax) {
       let text = "";
       let index = start;
       for (; index < this.#at; index += 1) {
@@ -126,19 +135,34 @@ export abstract class BinaryReader {
         text += String.fromCharCode(byte);
       }
       if (index === this.#at) return text;
+    } else if (byteCount <= asciiBytesMax) {
+      const text = this.#ascii(start, byteCount);
+      if (text !== undefined) return text;
     }
     return readUtf8(this.#bytes.subarray(start, this.#at), "keep");
   }
 
+  #ascii(start: number, byteCount: number): string | undefined {
+    const codes = (codesByLength[byteCount] ??= Array.from({ length: byteCount }, () => 0));
+    for (let index = 0; index < byteCount; index += 1) {
+      const byte = this.#bytes[start + index] ?? 0;
+      if (byte >= 0x80) return undefined;
+      codes[index] = byte;
+    }
+    return String.fromCharCode(...codes);
+  }
+
   protected date(ms: number): Date {
+    this.spend(objectCost - 1);
     const date = new Date(ms);
     return Number.isNaN(date.getTime()) ? this.refuse("a date out of range") : date;
   }
 
   protected elements(count: number, levelsLeft: number): unknown[] {
     this.#enter(count, levelsLeft);
-    const elements: unknown[] = [];
-    for (let index = 0; index < count; index += 1) elements.push(this.element(levelsLeft));
+    // oxlint-disable-next-line unicorn/no-new-array -- `push` would reserve room for 17 elements.
+    const elements = new Array<unknown>(count);
+    for (let index = 0; index < count; index += 1) elements[index] = this.element(levelsLeft);
     return elements;
   }
 
@@ -169,6 +193,12 @@ export abstract class BinaryReader {
     if (valueCount > this.#bytes.length - this.#at) {
       this.refuse(`it ends too early: ${valueCount} values are announced`);
     }
+    this.spend(objectCost - 1 + valueCount);
+  }
+
+  /** A value's container has counted it as one already. */
+  protected spend(count: number): void {
+    this.#budget.spend(count);
   }
 
   protected checkDepth(levelsLeft: number): void {

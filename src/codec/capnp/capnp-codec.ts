@@ -1,5 +1,7 @@
 /** The part of `capnpCodec` that is the same in Node and in browsers. */
+
 import { checkOptions } from "../../util/checks/options.ts";
+import { type BudgetOptions, valuesMaxOf } from "../../util/value-budget.ts";
 import type { Codec } from "../codec.ts";
 import { depthMaxOf } from "../data/depth.ts";
 import { nameEnums } from "./enums.ts";
@@ -9,7 +11,7 @@ import { depthMaxLimit } from "./value-reader.ts";
 import type { GeneratedClass, GeneratedStruct } from "./value-types.ts";
 
 /** Options of `capnpCodec`. */
-export interface CapnpOptions {
+export interface CapnpOptions extends BudgetOptions {
   /**
    * How deep structs and lists may be nested, on encode and decode. Default: 64, as in the
    * reference implementation; at most 500.
@@ -28,9 +30,13 @@ export function makeCapnpCodec(
   type: GeneratedClass<GeneratedStruct> | string,
   options: CapnpOptions,
 ): Codec<unknown> {
-  checkOptions("capnpCodec", options, { depthMax: "a number", enums: "an object" });
+  checkOptions("capnpCodec", options, {
+    depthMax: "a number",
+    valuesMax: "a number",
+    enums: "an object",
+  });
   const depthMax = depthMaxOf({ depthMax: options.depthMax ?? depthMaxDefault }, depthMaxLimit);
   const layout = typeof type === "string" ? layoutIn(type) : inferLayout(type);
   nameEnums(layout, options.enums ?? {});
-  return layoutCodec(layout, depthMax);
+  return layoutCodec(layout, depthMax, valuesMaxOf(options));
 }

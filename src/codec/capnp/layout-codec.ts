@@ -19,9 +19,11 @@ export const depthMaxDefault = 64;
 export function layoutCodec(
   layout: StructLayout,
   depthMax: number = depthMaxDefault,
+  valuesMax?: number,
 ): Codec<unknown> {
   const tap = new PayloadTap((bytes) => {
-    const place = new ValuePath(depthMax);
+    const place = new ValuePath(depthMax, valuesMax);
+    place.budget.spend(1);
     try {
       return new ValueReader(bytes, place).root(layout);
     } catch (cause) {

@@ -2,6 +2,7 @@
 
 import { type ByteRange, type CapnpStruct, readCapnpRoot } from "../../protocol/capnp/reader.ts";
 import { CodecError } from "../../util/errors.ts";
+import { bytesCost, objectCost } from "../../util/value-budget.ts";
 import type { ValuePath } from "../data/value-path.ts";
 import type { RecordObserver } from "../record-rules.ts";
 import { stringCodec } from "../string.ts";
@@ -12,6 +13,9 @@ export const depthMaxLimit = 500;
 
 /** The limit for elements without content, which take no bytes. */
 const emptyElementsMax = 1_024;
+
+/** V8 stores an object that gains more fields one by one as a hash table, which is much larger. */
+const compactFieldsMax = 16;
 
 const zeros = new DataView(new ArrayBuffer(8));
 /** A message of one segment, whose root has no words. */
@@ -55,18 +59,21 @@ export class ValueReader {
     const { union, fields } = layout;
     const selected = union && this.#number(union, data);
     let isKnown = selected === undefined;
+    let fieldCount = 0;
     const value: Record<string, unknown> = {};
     for (const field of fields) {
       if (field.member !== undefined) {
         if (field.member !== selected) continue;
         isKnown = true;
       }
+      fieldCount += 1;
       this.#place.enter(field.name);
       const content = this.#field(field, source, data);
       // Omit the key of a null struct, as an object literal would.
       if (content !== undefined) value[field.name] = content;
       this.#place.leave();
     }
+    this.#place.budget.spend(objectCost - 1 + fieldCount * (fieldCount > compactFieldsMax ? 3 : 1));
     this.#observe?.(layout, value, fields.length);
     if (isKnown) return value;
     throw new CodecError(`its union holds member ${selected}, which this schema does not have`);
@@ -120,6 +127,7 @@ export class ValueReader {
         return stringCodec.decode(this.#bytes.subarray(range.start, range.end));
       }
       case "data": {
+        this.#place.budget.spend(bytesCost - 1);
         const data = source.data(index);
         if (data === undefined) return undefined;
         this.#spend(data.length / 8);
@@ -131,6 +139,7 @@ export class ValueReader {
         return struct && this.#place.deeper(() => this.#struct(to.layout, struct));
       }
       case "list":
+        this.#place.budget.spend(objectCost - 1);
         return this.#place.deeper(() => this.#list(to.of, source, index));
     }
   }
@@ -142,6 +151,7 @@ export class ValueReader {
     if (of.kind !== "struct" && list.count > 0 && list.pointerCount === 0) {
       throw new CodecError(`a list without pointers, where one of ${of.kind} belongs`);
     }
+    this.#place.budget.spend(list.count);
     const elements: unknown[] = [];
     for (let at = 0; at < list.count; at++) {
       this.#place.enter(at);
@@ -171,6 +181,7 @@ export class ValueReader {
       throw new CodecError(`a list of elements of ${bitCount} bits, where ${expected} belong`);
     }
     this.#spend((count * stepBits) / 64);
+    this.#place.budget.spend(count);
     const end = start + Math.ceil((count * stepBits) / 8);
     return Array.from({ length: count }, (_, at) =>
       isBoolean

@@ -4,6 +4,7 @@
  * Source: RFC 8949, section 3: three bits of major type, then five bits for the length of the
  * argument.
  */
+import { objectCost } from "../../util/value-budget.ts";
 import { BinaryReader, Fields } from "../binary/reader.ts";
 import { tagDecoders } from "./tags.ts";
 
@@ -76,6 +77,7 @@ export class CborReader extends BinaryReader {
     while (!this.#passBreak()) {
       const first = this.uint(1);
       if (first >> 5 !== major) this.refuse("text or bytes with a piece of another type");
+      this.spend(1);
       pieces.push(read(this.#argument(first & 0x1f)));
     }
     return pieces;
@@ -89,15 +91,24 @@ export class CborReader extends BinaryReader {
 
   #elementsUntilBreak(levelsLeft: number): unknown[] {
     this.checkDepth(levelsLeft);
+    this.spend(objectCost - 1);
     const elements: unknown[] = [];
-    while (!this.#passBreak()) elements.push(this.element(levelsLeft));
-    return elements;
+    while (!this.#passBreak()) {
+      this.spend(1);
+      elements.push(this.element(levelsLeft));
+    }
+    // The copy has no spare room, which would triple the size of a short array.
+    return elements.slice();
   }
 
   #fieldsUntilBreak(levelsLeft: number): object {
     this.checkDepth(levelsLeft);
+    this.spend(objectCost - 1);
     const fields = new Fields();
-    while (!this.#passBreak()) this.field(fields, levelsLeft);
+    while (!this.#passBreak()) {
+      this.spend(2);
+      this.field(fields, levelsLeft);
+    }
     return fields.object;
   }
 

@@ -71,6 +71,16 @@ export function isByZodCodec(schema: StandardSchemaV1 | undefined, path: Path): 
   return isByZodCodec(named ?? def.element ?? def.rest ?? def.valueType ?? def.catchall, rest);
 }
 
+/** The internals of all parts of a zod schema. Lazy parts must be defined by now. */
+export function zodPartsOf(schema: StandardSchemaV1): Zod["_zod"][] {
+  const parts: Zod["_zod"][] = [];
+  somePart(schema as Zod, zodChildren, (part) => {
+    parts.push(part._zod);
+    return false;
+  });
+  return parts;
+}
+
 /** The members by which valibot, arktype and zod 3 name the type of a schema. */
 interface TypeNames {
   readonly type?: unknown;

@@ -1,15 +1,20 @@
-/** Tracks the path within a value for error messages, and limits the nesting depth. */
+/** Tracks the path within a value for error messages, and limits the nesting depth and the number of values. */
+
 import { CodecError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
+import { ValueBudget } from "../../util/value-budget.ts";
 import { pointerOf, type ValidationFailure, validationError } from "./validation-error.ts";
 
 export class ValuePath {
   /** The field names and element indexes from the root to the current position. */
   readonly path: (string | number)[] = [];
+  /** Only decoders spend it. */
+  readonly budget: ValueBudget;
   readonly #depthMax: number;
   #depth = 0;
 
-  constructor(depthMax: number) {
+  constructor(depthMax: number, valuesMax?: number) {
+    this.budget = new ValueBudget(valuesMax);
     this.#depthMax = depthMax;
   }
 

@@ -9,7 +9,14 @@ import { omitByDocument } from "../data/omission.ts";
 import { type ValidationFailure, validationError } from "../data/validation-error.ts";
 import { identity, validateOf } from "../data/validation-steps.ts";
 import { jsonSchemaDocument, lenientDocument } from "../json-schema/document.ts";
-import { type AjvInstance, type AjvVerdict, compileAlone, compileIn, type LoadAjv } from "./ajv.ts";
+import {
+  type AjvInstance,
+  type AjvVerdict,
+  compileAlone,
+  compileFailingFast,
+  compileIn,
+  type LoadAjv,
+} from "./ajv.ts";
 import { type JsonSchemaOptions, jsonSchemaOptionTable, makeJsonCodec } from "./json-text-codec.ts";
 
 /** Options of `jsonSchemaCodec`. */
@@ -36,6 +43,12 @@ export function makeAjvCodec(schema: object, options: AjvOptions, load: LoadAjv)
   const { ajv } = options;
   if (ajv !== undefined) checkNotModifying(ajv, validate);
   const validator = ajv === undefined ? compileAlone(schema, load) : compileIn(ajv, schema);
+  let failFast: AjvVerdict | undefined;
+  const parse = (wire: unknown, isLarge: boolean): unknown => {
+    if (!isLarge || !ajv?.opts.allErrors) return validated(validator, wire, "payload");
+    failFast ??= compileFailingFast(ajv, schema);
+    return validated(failFast, wire, "payload");
+  };
   const isLenient = validate === "none" || changingOptions.some((option) => ajv?.opts[option]);
   const declared = new DeclaredMembers(schema);
   const check =
@@ -48,7 +61,7 @@ export function makeAjvCodec(schema: object, options: AjvOptions, load: LoadAjv)
         return check === undefined ? wire : check(wire);
       },
       checkWire: check,
-      fromWire: validate === "none" ? identity : (wire) => validated(validator, wire, "payload"),
+      fromWire: validate === "none" ? identity : parse,
       schema: () => (isLenient ? lenientDocument(schema) : jsonSchemaDocument(schema)),
     },
     options,

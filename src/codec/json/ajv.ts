@@ -6,8 +6,9 @@ import { stringFormats } from "./string-formats.ts";
 
 /** What plexo needs of an instance of `Ajv` or `Ajv2020`, version 8. */
 export interface AjvInstance {
-  /** The instance's options; these three modify values. */
+  /** The instance's options. All but `allErrors` modify values. */
   readonly opts: {
+    readonly allErrors?: unknown;
     readonly coerceTypes?: unknown;
     readonly removeAdditional?: unknown;
     readonly useDefaults?: unknown;
@@ -114,6 +115,18 @@ export function compileIn(
     throw schemaError("it has $async, and codecs are synchronous");
   }
   return validator;
+}
+
+/** For an instance with `allErrors`: compiles a copy of `schema` that stops at its first error. */
+export function compileFailingFast(ajv: AjvInstance, schema: object): AjvVerdict {
+  const { allErrors, addUsedSchema } = ajv.opts as Readonly<Record<string, unknown>>;
+  // Without `addUsedSchema`, the copy may have the `$id` of the original.
+  Object.assign(ajv.opts, { allErrors: false, addUsedSchema: false });
+  try {
+    return compileIn(ajv, { ...schema });
+  } finally {
+    Object.assign(ajv.opts, { allErrors, addUsedSchema });
+  }
 }
 
 /** Advice on configuring a custom Ajv to accept what the default instance rejects. */

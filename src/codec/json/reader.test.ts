@@ -1,11 +1,12 @@
 import { expect, test } from "vitest";
 import { CodecError } from "../../util/errors.ts";
+import { ValueBudget } from "../../util/value-budget.ts";
 import { readJson } from "./reader.ts";
 
 const utf8 = new TextEncoder();
 
 function read(text: string): unknown {
-  return readJson(utf8.encode(text), 512);
+  return readJson(utf8.encode(text), 512, new ValueBudget());
 }
 
 test.each([

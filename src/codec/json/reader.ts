@@ -1,7 +1,9 @@
 /** Reads JSON, and refuses numbers that would silently change in a double. */
 
+import { checkJsonValues, endOfString } from "../../util/bounded-json.ts";
 import { CodecError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
+import { type ValueBudget } from "../../util/value-budget.ts";
 import { validationError } from "../data/validation-error.ts";
 import { readUtf8 } from "../utf8.ts";
 
@@ -13,16 +15,17 @@ const literalUnitsMax = 40;
  * ignored, as the RFC allows and pyplexo does. The last of duplicate keys wins; `__proto__` is an
  * ordinary key.
  *
- * @throws {CodecError} if they are invalid, if arrays and objects are nested more than `depthMax`
+ * @throws {CodecError} if they are invalid, over the budget, or nested more than `depthMax`
  *   levels deep, or if a number in it has no double: beyond 1.8e308, or an integer with more digits
  *   than a double keeps. (Fractions are rounded, as everywhere.)
  */
-export function readJson(bytes: Uint8Array, depthMax: number): unknown {
+export function readJson(bytes: Uint8Array, depthMax: number, budget: ValueBudget): unknown {
   const text = readUtf8(bytes, "omit");
+  checkJsonValues(text, budget.valuesMax);
   const value = parse(text);
   // Walking the value takes a tenth of the time of JSON.parse. Scanning the text is slower, so it
   // happens only if the value has a suspicious number.
-  if (hasDoubtfulNumber(value, depthMax, depthMax)) refuseChangedNumbers(text);
+  if (isDoubtful(value, depthMax, depthMax, budget)) refuseChangedNumbers(text);
   return value;
 }
 
@@ -40,30 +43,48 @@ function parse(text: string): unknown {
 }
 
 /**
- * Whether `value` contains a number so large that the text may contain a different one.
+ * Whether `value` contains a number so large that the text may contain a different one. It also adds
+ * the elements and fields to `budget`, which `checkJsonValues` has enforced already.
  * @throws {CodecError} if `value` has more than `levelsLeft` levels. JSON.parse has no limit, but every
  *   recursive function after it has one.
  */
-function hasDoubtfulNumber(value: unknown, levelsLeft: number, depthMax: number): boolean {
-  if (typeof value === "number") return Math.abs(value) > Number.MAX_SAFE_INTEGER;
-  if (typeof value !== "object" || value === null) return false;
+function hasDoubtfulNumber(
+  value: object,
+  levelsLeft: number,
+  depthMax: number,
+  budget: ValueBudget,
+): boolean {
   if (levelsLeft === 0) {
     const reason = `nested more than ${depthMax} levels (depthMax)`;
     throw validationError({ subject: "payload", pointer: "", reason });
   }
   let doubtful = false;
   if (Array.isArray(value)) {
-    for (const element of value) {
-      if (hasDoubtfulNumber(element, levelsLeft - 1, depthMax)) doubtful = true;
+    budget.spent += value.length;
+    for (let index = 0; index < value.length; index += 1) {
+      if (isDoubtful(value[index], levelsLeft - 1, depthMax, budget)) doubtful = true;
     }
   } else {
     for (const key in value) {
+      budget.spent += 1;
       // `key` was just read from it.
       const field = (value as Record<string, unknown>)[key];
-      if (hasDoubtfulNumber(field, levelsLeft - 1, depthMax)) doubtful = true;
+      if (isDoubtful(field, levelsLeft - 1, depthMax, budget)) doubtful = true;
     }
   }
   return doubtful;
+}
+
+/** Separate from the recursive function, so that V8 inlines it. */
+function isDoubtful(
+  value: unknown,
+  levelsLeft: number,
+  depthMax: number,
+  budget: ValueBudget,
+): boolean {
+  if (typeof value === "number") return Math.abs(value) > Number.MAX_SAFE_INTEGER;
+  if (typeof value !== "object" || value === null) return false;
+  return hasDoubtfulNumber(value, levelsLeft, depthMax, budget);
 }
 
 /**
@@ -85,12 +106,6 @@ function refuseChangedNumbers(text: string): void {
       index += 1;
     }
   }
-}
-
-function endOfString(text: string, start: number): number {
-  let index = start + 1;
-  while (text.charAt(index) !== '"') index += text.charAt(index) === "\\" ? 2 : 1;
-  return index + 1;
 }
 
 function endOfNumber(text: string, start: number): number {

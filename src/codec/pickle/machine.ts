@@ -7,6 +7,7 @@
  * Source: the pickletools of CPython 3.11, protocols 0 to 5.
  */
 
+import { bytesCost, objectCost, type ValueBudget } from "../../util/value-budget.ts";
 import { type Call, callsOfData, moduleOfPython3 } from "./builtin-calls.ts";
 import { Cursor } from "./cursor.ts";
 import type { Budget } from "./expansion-budget.ts";
@@ -15,13 +16,22 @@ import { Dict, Global, Instance, PythonSet, Tuple } from "./python-values.ts";
 
 const protocolMax = 5;
 
+/** What each opcode allocates, by its byte. A mark and an entry of the memo count as one value. */
+const costs = Uint8Array.from({ length: 256 }, (_, code) => {
+  const opcode = String.fromCharCode(code);
+  if ("BC\x8e\x96\x8f\x91".includes(opcode)) return bytesCost;
+  if ("])}ltd\x85\x86\x87c\x93ioR\x81".includes(opcode)) return objectCost;
+  return ".\x80\x9501aesu\x90b".includes(opcode) ? 0 : 1;
+});
+
 /** @param knows Whether a pickle may contain a class name. */
 export function readPickle(
   bytes: Uint8Array,
   knows: (name: string) => boolean,
   budget: Budget,
+  values: ValueBudget,
 ): unknown {
-  return new Machine(bytes, knows, budget).run();
+  return new Machine(bytes, knows, budget).run(values);
 }
 
 class Machine {
@@ -39,9 +49,11 @@ class Machine {
     this.#budget = budget;
   }
 
-  run(): unknown {
+  run(values: ValueBudget): unknown {
     for (;;) {
-      const opcode = String.fromCharCode(this.#cursor.uint8());
+      const code = this.#cursor.uint8();
+      values.spend(costs[code] ?? 1);
+      const opcode = String.fromCharCode(code);
       if (opcode === ".") return this.#result();
       const literal = literals.get(opcode);
       if (literal === undefined) this.#step(opcode);

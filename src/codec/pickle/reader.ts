@@ -1,5 +1,7 @@
 /** Converts a parsed pickle into the value that a shape describes. */
+
 import { describe } from "../../util/text/describe-value.ts";
+import { bytesCost, objectCost, type ValueBudget } from "../../util/value-budget.ts";
 import { emptyInstance, fillFields, setProperty } from "../shape/fields.ts";
 import { type ScalarName, scalarFault } from "../shape/scalar.ts";
 import { ShapePath } from "../shape/shape-path.ts";
@@ -14,9 +16,11 @@ import { uuidFrom } from "./uuid.ts";
 export class Reader {
   readonly #names: Names;
   readonly #budget: Budget;
+  readonly #values: ValueBudget;
   readonly #trail: ShapePath;
 
-  constructor(names: Names, depthMax: number, budget: Budget) {
+  constructor(names: Names, depthMax: number, budget: Budget, values: ValueBudget) {
+    this.#values = values;
     this.#names = names;
     this.#budget = budget;
     this.#trail = new ShapePath("payload", depthMax);
@@ -27,6 +31,7 @@ export class Reader {
     this.#budget.spend(
       typeof parsed === "string" || parsed instanceof Uint8Array ? parsed.length : 0,
     );
+    this.#values.spend(costOf(parsed));
     return typeof shape === "string"
       ? this.#scalar(shape, parsed)
       : this.#composite(shape.making, parsed);
@@ -194,6 +199,13 @@ export class Reader {
   #wrong(parsed: unknown, wanted: string): Error {
     return this.#trail.error(`${describeParsed(parsed)}, where ${wanted} belongs`);
   }
+}
+
+/** Without its elements. Bytes are not copied, so they count as a reference. */
+function costOf(parsed: unknown): number {
+  if (typeof parsed !== "object" || parsed === null || parsed instanceof Uint8Array) return 1;
+  if (parsed instanceof PythonSet) return bytesCost;
+  return parsed instanceof Dict ? objectCost + parsed.items.length / 2 : objectCost;
 }
 
 /**

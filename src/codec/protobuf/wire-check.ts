@@ -1,18 +1,29 @@
 /**
  * Checks that each field of a payload has the wire type of its declaration. `@bufbuild/protobuf` reads
  * a known field by its declaration alone, and so would take a `float` and the next field for a `double`.
+ * The same pass counts the values that the library will allocate.
  *
  * Source: https://protobuf.dev/programming-guides/encoding/, "Message Structure".
  */
+
 import type { DescField, DescMessage } from "@bufbuild/protobuf";
+import { bytesCost, objectCost, type ValueBudget } from "../../util/value-budget.ts";
 import { protobuf } from "./library.ts";
 import { delimited, fixed32, fixed64, groupEnd, groupStart, varint } from "./wire-fields.ts";
 
+/** `FeatureSet.FieldPresence.IMPLICIT` in descriptor.proto. */
+const implicitPresence: number = 2;
+
 const wireTypeNames = ["VARINT", "I64", "LEN", "SGROUP", "EGROUP", "I32"];
+
+/** An unknown field is kept as an object with its bytes. */
+const unknownCost = objectCost + bytesCost;
 
 interface FieldLayout {
   readonly name: string;
   readonly wireType: number;
+  /** What each occurrence adds to the cost of its message. */
+  readonly cost: number;
   /** True for a repeated number, which may arrive packed or not. */
   readonly isPackable?: boolean;
   /** The fields of a message or of a map entry. */
@@ -34,22 +45,42 @@ export function layoutOf(message: DescMessage): Layout {
   return layout;
 }
 
+/** The cost of an empty message, which has a default for each field without explicit presence. */
+export function costOf(message: DescMessage): number {
+  return message.fields.reduce((sum, field) => sum + defaultCostOf(field), objectCost);
+}
+
+function defaultCostOf(field: DescField): number {
+  if (field.fieldKind === "list" || field.fieldKind === "map") return objectCost;
+  return field.presence === implicitPresence && field.message === undefined
+    ? valueCostOf(field)
+    : 0;
+}
+
+function valueCostOf({ message, scalar }: DescField): number {
+  if (message !== undefined) return costOf(message);
+  return scalar === protobuf().ScalarType.BYTES ? bytesCost : 1;
+}
+
 function fieldLayoutOf(field: DescField): FieldLayout {
   const name = `${field.parent.typeName}.${field.name}`;
   const fields = field.message && layoutOf(field.message);
   const wireType = fields === undefined ? wireTypeOf(field.scalar) : delimited;
+  const replacesDefault =
+    field.fieldKind !== "list" && field.fieldKind !== "map" && defaultCostOf(field) > 0;
+  const cost = replacesDefault ? 0 : valueCostOf(field) + (field.oneof ? objectCost : 0);
   if (field.fieldKind === "map") {
     const entry = new Map<number, FieldLayout>([
-      [1, { name: `a key of ${name}`, wireType: wireTypeOf(field.mapKey) }],
-      [2, { name: `a value of ${name}`, wireType, fields }],
+      [1, { name: `a key of ${name}`, wireType: wireTypeOf(field.mapKey), cost: 0 }],
+      [2, { name: `a value of ${name}`, wireType, fields, cost: 0 }],
     ]);
-    return { name, wireType: delimited, fields: entry };
+    return { name, wireType: delimited, fields: entry, cost: 1 + cost };
   }
   if (fields !== undefined && "delimitedEncoding" in field && field.delimitedEncoding) {
-    return { name, wireType: groupStart, fields };
+    return { name, wireType: groupStart, fields, cost };
   }
   const isPackable = field.fieldKind === "list" && wireType !== delimited;
-  return { name, wireType, isPackable, fields };
+  return { name, wireType, isPackable, fields, cost };
 }
 
 /** @param scalar Undefined for an enum. */
@@ -62,17 +93,24 @@ function wireTypeOf(scalar: DescField["scalar"]): number {
   return varint;
 }
 
-/** @throws {Error} if a field has another wire type, or exceeds the message that contains it. */
-export function checkWireTypes(layout: Layout, bytes: Uint8Array, depthMax: number): void {
+/** @throws {Error} if a field has another wire type, or exceeds its message or the budget. */
+export function checkWireTypes(
+  layout: Layout,
+  bytes: Uint8Array,
+  depthMax: number,
+  budget: ValueBudget,
+): void {
   // A map entry is a level here, but not for the decoder, which enforces the exact limit.
-  new WireCheck(bytes).message(layout, bytes.length, 2 * depthMax);
+  new WireCheck(bytes, budget).message(layout, bytes.length, 2 * depthMax);
 }
 
 class WireCheck {
   readonly #bytes: Uint8Array;
+  readonly #budget: ValueBudget;
   #position = 0;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, budget: ValueBudget) {
+    this.#budget = budget;
     this.#bytes = bytes;
   }
 
@@ -85,6 +123,7 @@ class WireCheck {
       if (isGroup && wireType === groupEnd) break;
       const field = layout?.get(tag >>> 3);
       if (field === undefined || field.wireType === wireType) {
+        this.#budget.spend(field?.cost ?? unknownCost);
         this.#value(wireType, field?.fields, end, levelsLeft);
       } else if (wireType === delimited && field.isPackable === true) {
         this.#packed(field, end);
@@ -117,7 +156,18 @@ class WireCheck {
         ? (this.#bytes[end - 1] ?? 0) < 0x80
         : length % (wireType === fixed64 ? 8 : 4) === 0;
     if (!isWhole) throw new Error(`${name} ends within a packed element`);
+    this.#budget.spend(
+      wireType === varint ? this.#varintCount(end) : length / (wireType === fixed64 ? 8 : 4),
+    );
     this.#position = end;
+  }
+
+  #varintCount(end: number): number {
+    let count = 0;
+    for (let at = this.#position; at < end; at += 1) {
+      if ((this.#bytes[at] ?? 0) < 0x80) count += 1;
+    }
+    return count;
   }
 
   #endOfDelimited(messageEnd: number): number {

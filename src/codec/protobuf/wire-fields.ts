@@ -3,6 +3,7 @@
  *
  * Source: https://protobuf.dev/programming-guides/encoding/, "Message Structure".
  */
+import { ValueBudget } from "../../util/value-budget.ts";
 
 export const varint = 0;
 export const fixed64 = 1;
@@ -29,9 +30,11 @@ export function contentOf({ bytes, start, end }: WireValue): Uint8Array {
 }
 
 export function fieldsIn(message: WireValue): WireFields {
+  const budget = new ValueBudget();
   const fields = new Map<number, WireValue[]>();
   const cursor = new Cursor(message);
   while (!cursor.isAtEnd) {
+    budget.spend(1);
     const tag = cursor.varint();
     const value = cursor.value(tag & 7);
     const earlier = fields.get(tag >>> 3);

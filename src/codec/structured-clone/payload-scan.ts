@@ -7,7 +7,9 @@
  * Source: the tags that Node 20 to 26 write, all in version 15 of the format. Everything else is
  * refused. V8 itself checks the order of the tags.
  */
+
 import { CodecError } from "../../util/errors.ts";
+import { bytesCost, objectCost, tooManyValues, ValueBudget } from "../../util/value-budget.ts";
 import type { CauseFirst } from "./error-order.ts";
 
 const formatVersion = 15;
@@ -29,6 +31,13 @@ const ends: Readonly<Record<string, { readonly tag: string; readonly numbers: nu
   "'": { tag: ",", numbers: 1 },
   r: { tag: ".", numbers: 0 },
 };
+
+/** By character code. Maps, sets, errors and regular expressions are as large as byte arrays. */
+const costs = Uint8Array.from({ length: 256 }, (_, code) => {
+  const tag = String.fromCharCode(code);
+  if ("B\\;'rR".includes(tag)) return bytesCost;
+  return "oAaDxynzs".includes(tag) ? objectCost : 1;
+});
 
 /** V8 reads such a name as a number, and writes it as one. */
 const arrayIndex = /^\d{1,10}$/;
@@ -62,13 +71,14 @@ export interface Scan {
 }
 
 /** @throws {CodecError} if the bytes are not safe to pass to V8. */
-export function scanClone(bytes: Uint8Array, depthMax: number): Scan {
-  return new Scanner(bytes, depthMax).scan();
+export function scanClone(bytes: Uint8Array, depthMax: number, valuesMax: number): Scan {
+  return new Scanner(bytes, depthMax, new ValueBudget(valuesMax)).scan();
 }
 
 class Scanner {
   readonly #bytes: Uint8Array;
   readonly #depthMax: number;
+  readonly #budget: ValueBudget;
   readonly #open: Open[] = [];
   #at = 0;
   #elementCount = 0;
@@ -76,7 +86,8 @@ class Scanner {
   #hasViews = false;
   readonly #causesFirst: CauseFirst[] = [];
 
-  constructor(bytes: Uint8Array, depthMax: number) {
+  constructor(bytes: Uint8Array, depthMax: number, budget: ValueBudget) {
+    this.#budget = budget;
     this.#bytes = bytes;
     this.#depthMax = depthMax;
   }
@@ -115,6 +126,7 @@ class Scanner {
       for (let count = 0; count < end.numbers; count += 1) this.#number();
     } else if (within.untilName === 0) {
       within.untilName = 1;
+      this.#budget.spend(1);
       this.#nameInArray(tag, within.length);
     } else if (within.tag !== "r") {
       within.untilName -= 1;
@@ -137,6 +149,7 @@ class Scanner {
   }
 
   #value(tag: string): void {
+    this.#budget.spend(costs[tag.charCodeAt(0)] ?? 1);
     switch (tag) {
       // undefined, null, true, false, a hole, and the objects of true and false
       case "_":
@@ -240,8 +253,11 @@ class Scanner {
    */
   #announceElements(count: number): void {
     this.#elementCount += count;
-    if (this.#elementCount <= this.#bytes.length + holeCountMax) return;
-    throw this.#refusal(`an array of ${count} elements, or more holes than data`);
+    const { valuesMax } = this.#budget;
+    if (this.#elementCount > this.#bytes.length + holeCountMax) {
+      throw this.#refusal(`an array of ${count} elements, or more holes than data`);
+    }
+    if (this.#elementCount > valuesMax) throw tooManyValues(valuesMax);
   }
 
   #tag(): string {

@@ -4,6 +4,7 @@
  */
 
 import type { Broker } from "../../ganglion/mqtt/devices.ts";
+import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { type Latch, makeLatch } from "../../util/waiting/latch.ts";
 import { valueAt } from "./schema-fields.ts";
@@ -222,7 +223,7 @@ function withRemovals(previous: string, next: string): string | undefined {
 /** A retained config may be anything. */
 function componentsIn(config: string): object {
   try {
-    const components = valueAt(JSON.parse(config), ["components"]);
+    const components = valueAt(parseBoundedJson(config), ["components"]);
     return typeof components === "object" && components !== null ? components : {};
   } catch {
     return {};

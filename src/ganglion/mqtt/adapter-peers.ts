@@ -6,6 +6,7 @@
 import type { Incident } from "../../core/incident.ts";
 import { Alarm } from "../../io/alarm.ts";
 import { systemClock } from "../../io/clock.ts";
+import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { filtersOverlap } from "./topics.ts";
 
@@ -178,7 +179,7 @@ function isAmong(read: string, reads: readonly string[]): boolean {
 /** Undefined for anything else that a client publishes on the topic. */
 function announcementOf(payload: Uint8Array): Announcement | undefined {
   try {
-    const said: unknown = JSON.parse(new TextDecoder().decode(payload));
+    const said: unknown = parseBoundedJson(new TextDecoder().decode(payload));
     if (!isObject(said)) return undefined;
     const { id, sender, sinceMs, holdMs, reads, commands } = said;
     const isValid =

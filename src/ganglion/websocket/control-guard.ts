@@ -26,6 +26,7 @@ import { onlyWanted } from "../../protocol/kept/wanted-keys.ts";
 import { sessionMemoryMs } from "../../protocol/requests/call-frame.ts";
 import { callKinds, isCallFrame } from "../../protocol/requests/call-kinds.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
+import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { PeerError } from "../../util/errors.ts";
 import type { ClientIds } from "./client-ids.ts";
 import type { Grant } from "./permissions.ts";
@@ -318,7 +319,7 @@ function withObject(value: KeptValue, content: object): KeptValue {
 /** The value of a reserved topic. A malformed one names a topic that nothing matches. */
 function objectIn({ payload }: KeptValue): Readonly<Record<string, unknown>> {
   try {
-    const value: unknown = JSON.parse(new TextDecoder().decode(payload));
+    const value: unknown = parseBoundedJson(new TextDecoder().decode(payload));
     if (typeof value === "object" && value !== null) return { ...value };
   } catch {
     // The same as any other value that is no object.

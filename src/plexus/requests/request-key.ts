@@ -4,6 +4,7 @@ import { decodeValue } from "../../core/class-values.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { keyInField } from "../../core/neuron.ts";
 import type { Question } from "../../core/question.ts";
+import { parseBoundedJson } from "../../util/bounded-json.ts";
 
 /**
  * The key as a responder in another process decodes it; undefined if the question has none.
@@ -24,7 +25,7 @@ export function keyOfRequest(
 export function keyInPayload({ topic, bytes }: Impulse, field: string): string | undefined {
   if (!topic.endsWith(".json")) return undefined;
   try {
-    return keyInField(JSON.parse(new TextDecoder().decode(bytes)), field, topic);
+    return keyInField(parseBoundedJson(new TextDecoder().decode(bytes)), field, topic);
   } catch {
     return undefined;
   }

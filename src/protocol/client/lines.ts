@@ -1,4 +1,5 @@
 /** Writes and reads the lines of the client protocol; see "Frames" in docs/protocols/client.md. */
+import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { PeerError } from "../../util/errors.ts";
 import { base64Of, bytesOfBase64 } from "../../util/text/base64.ts";
@@ -26,7 +27,11 @@ export function readLines(
 ): void {
   let lastText: string | undefined;
   let header: Header = {};
-  for (const line of frame.split("\n")) {
+  // Not by `split`, which would allocate all lines at once.
+  for (let start = 0; start < frame.length; ) {
+    const end = frame.indexOf("\n", start);
+    const line = end < 0 ? frame.slice(start) : frame.slice(start, end);
+    start += line.length + 1;
     if (line === "") continue;
     const tab = line.indexOf("\t");
     const text = tab < 0 ? line : line.slice(0, tab);
@@ -38,7 +43,7 @@ export function readLines(
 
 function parseHeader(text: string): Header {
   try {
-    const header: unknown = JSON.parse(text);
+    const header: unknown = parseBoundedJson(text);
     if (isObject(header)) return header;
   } catch {
     // The parser's message would quote the text, which may contain a token.

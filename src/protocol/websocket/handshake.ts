@@ -1,4 +1,5 @@
 /** The JSON messages of a WebSocket session: hello, welcome and notices. Also the close codes. */
+import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { PeerError } from "../../util/errors.ts";
 
 export const subprotocol = "plexo.v1";
@@ -127,7 +128,7 @@ export const welcomeShape: Shape<Omit<Welcome, keyof ServerNotice>> = {
 export function readJson<T>(text: string, shape: Shape<T>): T {
   let value: Record<string, unknown> | null;
   try {
-    value = JSON.parse(text) as typeof value;
+    value = parseBoundedJson(text) as typeof value;
   } catch (cause) {
     throw new PeerError("a message that is not JSON", { cause });
   }

@@ -1,4 +1,5 @@
 /** The states that only devices report, and the commands that change them. */
+import { parseBoundedJson } from "../../util/bounded-json.ts";
 
 const stateTopic =
   /^(plexo\.devices\.(?:tasmota\.|shelly\.|ispindel\.)?)(Reading|Flag|Text|Entity|Relay|Fallback)\.json$/;
@@ -28,7 +29,7 @@ export function deviceCommandOf(topic: string, stateJson: string): DeviceCommand
 export function fieldsOf(json: string): Readonly<Record<string, unknown>> {
   try {
     // "as": any JSON value but null can be indexed.
-    return (JSON.parse(json) as Record<string, unknown> | null) ?? {};
+    return (parseBoundedJson(json) as Record<string, unknown> | null) ?? {};
   } catch {
     return {};
   }

@@ -30,7 +30,7 @@ const parsed = new BurstCache<unknown>();
 const decoded = new BurstCache<BinaryMessage>();
 const unpacked = new BurstCache<Uint8Array>();
 
-/** @param parse Differs from `JSON.parse` only in its errors. */
+/** @param parse Differs from `parseJson` only in its errors. */
 export function parseShared(text: string, parse: (text: string) => unknown = parseJson): unknown {
   return parsed.get(text) ?? parsed.add(text, parse(text));
 }

@@ -1,9 +1,11 @@
 /** What one client may do with one type, and the checks of its payloads. */
+
 import type { Grant } from "../../ganglion/websocket/permissions.ts";
 import { keyLengthMax, Refusal } from "../../protocol/client/check-header.ts";
 import { computedKeys } from "../../protocol/client/frames.ts";
 import { payloadBytes } from "../../protocol/client/lines.ts";
 import { jsonTextOf } from "../../tools/schemas/load-transcoder.ts";
+import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { because, reasonOf } from "../../util/text/failure-reason.ts";
 import { parseShared } from "../catalog/shared-decoding.ts";
 import type { Keys } from "./audience.ts";
@@ -90,7 +92,7 @@ export function checkedKeyOf(
 
 function parsed(payload: Uint8Array): unknown {
   try {
-    return parseShared(jsonTextOf(payload), JSON.parse);
+    return parseShared(jsonTextOf(payload), parseBoundedJson);
   } catch (cause) {
     throw new Refusal("payload", because("the payload is not JSON", cause));
   }

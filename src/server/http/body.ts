@@ -5,7 +5,9 @@ import type { IncomingMessage } from "node:http";
 import type { SchemaField } from "../../codec/json-schema/fields.ts";
 import { readUtf8 } from "../../codec/utf8.ts";
 import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
+import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { isObject } from "../../util/checks/is-object.ts";
+import { CodecError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Posted } from "../catalog/served-type.ts";
 import { Problem } from "./problem.ts";
@@ -61,6 +63,7 @@ export function parseBody(
     return postedOf(json);
   } catch (cause) {
     if (cause instanceof Problem) throw cause;
+    if (cause instanceof CodecError) throw new Problem(413, "too-large", cause.message);
     throw new Problem(400, "malformed", `the body is not JSON in UTF-8: ${reasonOf(cause)}`);
   }
 }
@@ -123,7 +126,7 @@ function isStringTopic(topic: string): boolean {
 /** `fetch` declares a JSON text as text/plain, unless its caller sets the type. */
 function isJsonString(text: string): boolean {
   try {
-    return typeof JSON.parse(text) === "string";
+    return typeof parseBoundedJson(text) === "string";
   } catch {
     return false;
   }
@@ -131,7 +134,7 @@ function isJsonString(text: string): boolean {
 
 /** @throws {SyntaxError | Problem} */
 function postedOf(json: string): Posted {
-  const value: unknown = JSON.parse(json);
+  const value: unknown = parseBoundedJson(json);
   checkLimits(value, "the number", 0);
   return { json, value };
 }

@@ -1,15 +1,17 @@
 /** Parses JSON without silently rounding an integer. */
+import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { CodecError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 
 /** Strings and numbers. Strings are matched so that digits in them are skipped. */
 const tokens = /"(?:\\.|[^"\\])*"|[-+.\deE]+/g;
 
-/** Like `JSON.parse`, which rounds. @throws {CodecError} if the text is not JSON. */
+/** Like `JSON.parse`, which rounds. @throws {CodecError} if the text is not JSON, or over the budget. */
 export function parseJson(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return parseBoundedJson(text);
   } catch (cause) {
+    if (cause instanceof CodecError) throw cause;
     throw new CodecError(because("not JSON", cause), { cause });
   }
 }

@@ -112,22 +112,22 @@ describe("an option that does not exist:", () => {
     [
       "jsonCodec(undefined, { depth })",
       () => jsonCodec(undefined, js({ depth: 5 })),
-      "jsonCodec without a schema has no option depth; it has: depthMax",
+      "jsonCodec without a schema has no option depth; it has: depthMax, valuesMax",
     ],
     [
       "jsonCodec(undefined, { validate })",
       () => jsonCodec(undefined, js({ validate: "none" })),
-      "jsonCodec without a schema has no option validate; it has: depthMax",
+      "jsonCodec without a schema has no option validate; it has: depthMax, valuesMax",
     ],
     [
       "jsonCodec(schema, { toWired })",
       () => jsonCodec(z.string(), js({ toWired: nothing })),
-      "jsonCodec has no option toWired; did you mean toWire? It has: depthMax, validate, stripUndeclared, toWire",
+      "jsonCodec has no option toWired; did you mean toWire? It has: depthMax, valuesMax, validate, stripUndeclared, toWire",
     ],
     [
       "jsonSchemaCodec(schema, { validat })",
       () => jsonSchemaCodec({}, js({ validat: "none" })),
-      "jsonSchemaCodec has no option validat; did you mean validate? It has: depthMax, validate, stripUndeclared, ajv",
+      "jsonSchemaCodec has no option validat; did you mean validate? It has: depthMax, valuesMax, validate, stripUndeclared, ajv",
     ],
   ]);
 });
@@ -297,7 +297,7 @@ describe("invalid options:", () => {
       "jsonCodec(schema, a promise of options)",
       () => jsonCodec(z.string(), js(Promise.resolve({}))),
       "what was given to jsonCodec as options is a promise, which has to be awaited; " +
-        "give an object with any of: depthMax, validate, stripUndeclared, toWire",
+        "give an object with any of: depthMax, valuesMax, validate, stripUndeclared, toWire",
     ],
     [
       "new PairGanglion()",

@@ -13,7 +13,9 @@
  * `bucket` is the bucket's creation time, because a copy of the bucket has other sequence numbers.
  * `live` has the differences between the sequence numbers, here 3, 4 and 24.
  */
+
 import { decodeUtf8, encodeUtf8 } from "../../../protocol/utf8.ts";
+import { parseBoundedJson } from "../../../util/bounded-json.ts";
 
 /** Takes the place of the key in the entry's name. No key is encoded like this. */
 export const purgeRecordToken = "=purged";
@@ -55,7 +57,7 @@ export class PurgeRecord {
 function fieldsIn(bytes: Uint8Array): Readonly<Record<string, unknown>> {
   try {
     // "as": reading a member of any value but null is safe.
-    return (JSON.parse(decodeUtf8(bytes)) ?? {}) as Record<string, unknown>;
+    return (parseBoundedJson(decodeUtf8(bytes)) ?? {}) as Record<string, unknown>;
   } catch {
     return {};
   }

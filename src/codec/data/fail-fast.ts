@@ -1,0 +1,163 @@
+/**
+ * Stops the validation of a large payload early. Validators collect an issue for each wrong field of
+ * each item, which takes hundreds of times the payload's size.
+ *
+ * Standard Schema has no option for that, and the libraries' own options miss records or range checks.
+ * So this module intercepts a method of the schema during one synchronous call. The verdict and the
+ * output never change. It imports no library.
+ */
+import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
+import { zodPartsOf } from "./schema-inspection.ts";
+
+type Method = (first: never, second: never) => unknown;
+
+interface Interception {
+  readonly owner: object;
+  readonly name: string;
+  readonly wrap: (original: (first: unknown, second: unknown) => unknown) => Method;
+}
+
+/** Ends arktype's traversal. */
+class Stop {
+  readonly issues: readonly StandardSchemaV1.Issue[];
+
+  constructor(issues: readonly StandardSchemaV1.Issue[]) {
+    this.issues = issues;
+  }
+}
+
+/** Returns a schema with the same verdicts and outputs, which reports only the first issues. */
+export function failingFast(schema: StandardSchemaV1): StandardSchemaV1 {
+  let interceptions: readonly Interception[] | undefined;
+  const validate: StandardSchemaV1.Props["validate"] = (value) => {
+    interceptions ??= interceptionsFor(schema);
+    const restorers = interceptions.map(intercept);
+    try {
+      return schema["~standard"].validate(value);
+    } catch (cause) {
+      if (cause instanceof Stop) return cause;
+      throw cause;
+    } finally {
+      for (const restore of restorers) restore();
+    }
+  };
+  return { "~standard": { version: 1, vendor: "plexo", validate } };
+}
+
+/** Returns the function that restores the method. A frozen schema stays as it is. */
+function intercept({ owner, name, wrap }: Interception): () => void {
+  const original: unknown = Reflect.get(owner, name);
+  if (typeof original !== "function") return () => undefined;
+  Reflect.set(owner, name, wrap(original.bind(owner) as () => unknown));
+  return () => Reflect.set(owner, name, original);
+}
+
+function interceptionsFor(schema: StandardSchemaV1): readonly Interception[] {
+  switch (schema["~standard"].vendor) {
+    case "zod":
+      return "_zod" in schema ? forZod(schema) : [forZod3(schema)];
+    case "valibot":
+      return forValibot(schema);
+    case "arktype":
+      return [forArktype(schema)];
+    default:
+      return [];
+  }
+}
+
+interface ZodIssue {
+  readonly code?: string;
+  readonly path?: readonly unknown[];
+  /** Unless it is true, the issue ends the checks, and with `abortEarly` the enclosing loops. */
+  continue?: boolean | undefined;
+}
+
+/**
+ * Each collection keeps only its first issue. Throwing is no option, because zod's cache for
+ * recursive schemas would take the interrupted part for valid.
+ */
+function forZod(schema: StandardSchemaV1): Interception[] {
+  const parts = zodPartsOf(schema);
+  const push = pushingFirst(parts.some(({ def }) => def.type === "intersection"));
+  const wrap: Interception["wrap"] =
+    (run) => (payload: { issues: ZodIssue[] }, context: { abortEarly?: boolean }) => {
+      payload.issues.push = push;
+      context.abortEarly = true;
+      return run(payload, context);
+    };
+  return parts
+    .filter(({ def }) => def.element ?? def.valueType ?? def.rest ?? hasOtherValues(def.catchall))
+    .map((owner) => ({ owner, name: "run", wrap }));
+}
+
+/** False for strict and loose objects, which have at most one issue for all undeclared members. */
+function hasOtherValues(catchall: object | undefined): boolean {
+  const type = (catchall as { def?: { type?: string } } | undefined)?.def?.type;
+  return catchall !== undefined && type !== "never" && type !== "unknown";
+}
+
+/** @param hasIntersection An intersection forgives a key that only one side refuses, so it needs all. */
+function pushingFirst(hasIntersection: boolean): ZodIssue[]["push"] {
+  const mayBeForgiven = ({ code, path = [] }: ZodIssue): boolean =>
+    hasIntersection &&
+    (code === "invalid_key" ? path.length === 1 : code === "unrecognized_keys" && !path.length);
+  return function (this: ZodIssue[], ...issues) {
+    for (const issue of issues) {
+      const last = this.at(-1);
+      if (last === undefined || mayBeForgiven(last) || mayBeForgiven(issue)) {
+        this[this.length] = issue;
+      } else {
+        last.continue &&= undefined;
+        issue.continue &&= undefined;
+      }
+    }
+    return this.length;
+  };
+}
+
+/** zod 3 has one list of issues, and tracks the verdict apart from it. */
+function forZod3(owner: object): Interception {
+  const wrap: Interception["wrap"] =
+    (parse) => (input: { parent: { common: { issues: ZodIssue[] } } }) => {
+      input.parent.common.issues.push = pushingFirst(false);
+      return parse(input, undefined);
+    };
+  return { owner, name: "_parseSync", wrap };
+}
+
+function forValibot(schema: StandardSchemaV1): Interception[] {
+  const wrap: Interception["wrap"] =
+    (run) => (dataset: unknown, config: { abortEarly?: boolean }) =>
+      run(dataset, config.abortEarly ? config : { ...config, abortEarly: true });
+  const owners = "~run" in schema ? [schema] : wrappedCollections(schema);
+  return owners.map((owner) => ({ owner, name: "~run", wrap }));
+}
+
+/** `toStandardJsonSchema` hides the valibot schema, and shows its parts only during a conversion. */
+function wrappedCollections(schema: StandardSchemaV1): object[] {
+  const collections = new Set<object>();
+  const overrideSchema = ({ valibotSchema: part }: { valibotSchema: object }): void => {
+    if ("item" in part || "value" in part || "rest" in part) collections.add(part);
+  };
+  const { jsonSchema } = schema["~standard"] as Partial<StandardJSONSchemaV1.Props>;
+  const options = { target: "draft-07", libraryOptions: { errorMode: "ignore", overrideSchema } };
+  try {
+    jsonSchema?.input(options);
+    jsonSchema?.output(options);
+  } catch {
+    // A schema without a JSON Schema still validates.
+  }
+  return [...collections];
+}
+
+/** An error that reaches the traversal's list is final, because a union's branches have their own. */
+function forArktype(owner: object): Interception {
+  const wrap: Interception["wrap"] =
+    (traverse) => (data: unknown, traversal: { errors: { add: unknown } }) => {
+      traversal.errors.add = (error: StandardSchemaV1.Issue): never => {
+        throw new Stop([error]);
+      };
+      return traverse(data, traversal);
+    };
+  return { owner, name: "traverseApply", wrap };
+}
