@@ -9,6 +9,7 @@ from typing import Any
 
 from pydantic_core import from_json, to_json
 
+from ._budget import VALUES_MAX, check_values
 from .errors import AnswerError, NoAnswerError, PlexoError, RefusedError
 
 Header = dict[str, Any]
@@ -58,6 +59,7 @@ def error_of(header: Header, payload: bytes) -> PlexoError:
     if code != "answer":
         return RefusedError(message, code, header.get("field"))
     try:
+        check_values(payload, VALUES_MAX)
         data = _parse(payload)
     except ValueError:
         data = payload or None

@@ -9,6 +9,7 @@ from pydantic import GetJsonSchemaHandler
 from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema
 
+from ._budget import VALUES_MAX
 from ._codec import Codec
 from ._keys import key_text
 from .errors import CodecError
@@ -53,6 +54,7 @@ class Neuron(Generic[T]):
         durable: bool = False,
         history_ms: float | None = None,
         mismatch: Mismatch | None = "strict",
+        values_max: int = VALUES_MAX,
     ) -> None:
         """Raise `ValueError` for a wrong name or option, or a model that JSON cannot carry."""
         if not keep and (durable or stale_after_ms is not None):
@@ -60,11 +62,13 @@ class Neuron(Generic[T]):
         for option, limit in {"stale_after_ms": stale_after_ms, "history_ms": history_ms}.items():
             if limit is not None and not 1 <= limit < 2**53:
                 raise ValueError(f"{option} must be at least 1 and finite, not {limit}")
+        if values_max < 1:
+            raise ValueError(f"values_max must be at least 1, not {values_max}")
         if mismatch not in ("strict", "refuse", "accept", None):
             raise ValueError(f"mismatch must be strict, refuse, accept or None, not {mismatch!r}")
         self.topic = _topic_of(name, namespace)
         self.model = model
-        self.codec = Codec(model, self.topic)
+        self.codec = Codec(model, self.topic, values_max)
         self._key = _KeyField(self, keep) if isinstance(keep, str) else None
         self.keep: bool | str = self._key.name if self._key else keep
         self.stale_after_ms = stale_after_ms
