@@ -8,6 +8,7 @@
 import { UsageError } from "../../util/errors.ts";
 import { objectCost } from "../../util/value-budget.ts";
 import { tooLarge } from "../changes.ts";
+import { prepareForKey } from "../data/sparse-keys.ts";
 import type { RecordValue } from "../record-rules.ts";
 import { readUtf8 } from "../utf8.ts";
 import { AvroReader } from "./avro-reader.ts";
@@ -310,10 +311,12 @@ function arrayReader(read: Read): Read {
 function mapReader(read: Read): Read {
   return (source) => {
     const value: Record<string, unknown> = {};
+    let count = 0;
     source.elements(() => {
       source.place.budget.spend(1);
       const key = source.text();
       if (key === "__proto__") throw source.refusal("a key __proto__");
+      prepareForKey(value, key, count++, source.place.budget);
       try {
         value[key] = read(source);
       } catch (cause) {

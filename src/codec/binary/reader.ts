@@ -6,7 +6,9 @@
  * also change values: they drop a leading byte order mark, turn invalid UTF-8 into U+FFFD, and can
  * round a time up into the next day.
  */
+
 import { bytesCost, objectCost, ValueBudget } from "../../util/value-budget.ts";
+import { prepareForKey } from "../data/sparse-keys.ts";
 import { validationError } from "../data/validation-error.ts";
 import { readUtf8 } from "../utf8.ts";
 import { isSafeBigint } from "./value-helpers.ts";
@@ -184,7 +186,9 @@ export abstract class BinaryReader {
     if (fields.isTaken(key, name))
       this.refuse(`the keys ${name} and "${name}", which are the same here`);
     const value = this.value(levelsLeft - 1);
-    if (value !== undefined) fields.object[name] = value;
+    if (value === undefined) return;
+    prepareForKey(fields.object, name, fields.count++, this.#budget);
+    fields.object[name] = value;
   }
 
   /** Each value takes at least one byte, so an impossible count is noticed at once. */
@@ -209,6 +213,7 @@ export abstract class BinaryReader {
 /** The fields of an object that is being read. */
 export class Fields {
   readonly object: Record<string, unknown> = {};
+  count = 0;
   /** The keys that were integers; undefined until there is one. */
   #integers: Set<string> | undefined;
 

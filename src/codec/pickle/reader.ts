@@ -2,6 +2,7 @@
 
 import { describe } from "../../util/text/describe-value.ts";
 import { bytesCost, objectCost, type ValueBudget } from "../../util/value-budget.ts";
+import { prepareForKey } from "../data/sparse-keys.ts";
 import { emptyInstance, fillFields, setProperty } from "../shape/fields.ts";
 import { type ScalarName, scalarFault } from "../shape/scalar.ts";
 import { ShapePath } from "../shape/shape-path.ts";
@@ -94,6 +95,7 @@ export class Reader {
       const key = items[index];
       if (typeof key !== "string")
         throw this.#trail.error(`a key that is ${describeParsed(key)}, not text`);
+      prepareForKey(record, key, index / 2, this.#values);
       setProperty(record, key, this.#part(key, shape, items[index + 1]));
     }
     return record;

@@ -39,6 +39,10 @@ const costs = Uint8Array.from({ length: 256 }, (_, code) => {
   return "oAaDxynzs".includes(tag) ? objectCost : 1;
 });
 
+/** Beyond these limits, V8 stores the numeric keys of an object in a hash table. */
+const reservedGapMax = 1_024;
+const reservedIndexMax = 5_000;
+
 /** V8 reads such a name as a number, and writes it as one. */
 const arrayIndex = /^\d{1,10}$/;
 
@@ -58,6 +62,10 @@ interface Open {
   untilName: number;
   /** The offset of an error's cause, once it has been read. */
   causeAt?: number;
+  /** For an object: whether a key was read last. */
+  isAtValue?: boolean;
+  /** For an object: the last numeric key for which V8 has reserved room. */
+  index?: number;
 }
 
 /** The result of scanning a valid payload. */
@@ -128,6 +136,10 @@ class Scanner {
       within.untilName = 1;
       this.#budget.spend(1);
       this.#nameInArray(tag, within.length);
+    } else if (within.tag === "o") {
+      within.isAtValue = within.isAtValue !== true;
+      if (within.isAtValue && tag === "I") this.#indexInObject(within);
+      else this.#value(tag);
     } else if (within.tag !== "r") {
       within.untilName -= 1;
       this.#value(tag);
@@ -136,6 +148,18 @@ class Scanner {
     } else if (!errorClasses.includes(tag)) {
       throw this.#refusal("an error with an unknown part");
     }
+  }
+
+  /** V8 reserves room for all indexes up to a small numeric key, so `{ 1000: 1 }` takes 12 kB. */
+  #indexInObject(object: Open): void {
+    const index = this.#number() / 2;
+    const last = object.index ?? 0;
+    const gap = index - last;
+    // The room grows by half, and 16 more.
+    const isNear = index < 1.5 * last + 17 + reservedGapMax;
+    const reserves = gap > 0 && isNear && index < reservedIndexMax;
+    if (reserves) object.index = index;
+    this.#budget.spend(1 + (reserves ? Math.floor(gap / 4) : 0));
   }
 
   #errorPart(tag: string, error: Open): void {
