@@ -76,6 +76,13 @@ test.each([
   expect(checkCount).toBeLessThan(3);
 });
 
+test("arktype's morphs have a budget, because it queues them all", () => {
+  const schema = type({ count: "number = 1" }).array();
+  const bytes = jsonCodec().encode(listOf({}));
+  expect(jsonCodec(schema, { valuesMax: 7 * count }).decode(bytes)).toEqual(listOf({ count: 1 }));
+  expect(() => jsonCodec(schema, { valuesMax: 6 * count }).decode(bytes)).toThrow("(valuesMax)");
+});
+
 test("an Ajv with allErrors stops early, and keeps its options", () => {
   let checkCount = 0;
   const ajv = new Ajv({ allErrors: true });
@@ -122,7 +129,7 @@ test.each([
       .array(),
   ],
 ])("the verdict and the output stay the same with %s", (_, schema) => {
-  const hasty = failingFast(schema);
+  const hasty = failingFast(schema, Infinity);
   const outcomeOf = (each, value) => {
     const result = each["~standard"].validate(value);
     return result.issues ? "refused" : result;

@@ -3,10 +3,10 @@
  * each item, which takes hundreds of times the payload's size.
  *
  * Standard Schema has no option for that, and the libraries' own options miss records or range checks.
- * So this module intercepts a method of the schema during one synchronous call. The verdict and the
- * output never change. It imports no library.
+ * So this module intercepts a method of the schema during one synchronous call. It imports no library.
  */
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
+import { ValueBudget } from "../../util/value-budget.ts";
 import { zodPartsOf } from "./schema-inspection.ts";
 
 type Method = (first: never, second: never) => unknown;
@@ -26,11 +26,11 @@ class Stop {
   }
 }
 
-/** Returns a schema with the same verdicts and outputs, which reports only the first issues. */
-export function failingFast(schema: StandardSchemaV1): StandardSchemaV1 {
+/** Returns a schema with the same verdicts and outputs within the budget, which reports only the first issues. */
+export function failingFast(schema: StandardSchemaV1, valuesMax: number): StandardSchemaV1 {
   let interceptions: readonly Interception[] | undefined;
   const validate: StandardSchemaV1.Props["validate"] = (value) => {
-    interceptions ??= interceptionsFor(schema);
+    interceptions ??= interceptionsFor(schema, valuesMax);
     const restorers = interceptions.map(intercept);
     try {
       return schema["~standard"].validate(value);
@@ -52,14 +52,14 @@ function intercept({ owner, name, wrap }: Interception): () => void {
   return () => Reflect.set(owner, name, original);
 }
 
-function interceptionsFor(schema: StandardSchemaV1): readonly Interception[] {
+function interceptionsFor(schema: StandardSchemaV1, valuesMax: number): readonly Interception[] {
   switch (schema["~standard"].vendor) {
     case "zod":
       return "_zod" in schema ? forZod(schema) : [forZod3(schema)];
     case "valibot":
       return forValibot(schema);
     case "arktype":
-      return [forArktype(schema)];
+      return [forArktype(schema, valuesMax)];
     default:
       return [];
   }
@@ -150,14 +150,27 @@ function wrappedCollections(schema: StandardSchemaV1): object[] {
   return [...collections];
 }
 
+interface Traversal {
+  readonly errors: { add: unknown };
+  queueMorphs: (morphs: unknown) => void;
+}
+
+/** arktype queues all morphs and defaults before it applies the first, with 300 bytes for each. */
+const morphCost = 7;
+
 /** An error that reaches the traversal's list is final, because a union's branches have their own. */
-function forArktype(owner: object): Interception {
-  const wrap: Interception["wrap"] =
-    (traverse) => (data: unknown, traversal: { errors: { add: unknown } }) => {
-      traversal.errors.add = (error: StandardSchemaV1.Issue): never => {
-        throw new Stop([error]);
-      };
-      return traverse(data, traversal);
+function forArktype(owner: object, valuesMax: number): Interception {
+  const wrap: Interception["wrap"] = (traverse) => (data: unknown, traversal: Traversal) => {
+    const budget = new ValueBudget(valuesMax);
+    const queueMorphs = traversal.queueMorphs.bind(traversal);
+    traversal.queueMorphs = (morphs) => {
+      budget.spend(morphCost);
+      queueMorphs(morphs);
     };
+    traversal.errors.add = (error: StandardSchemaV1.Issue): never => {
+      throw new Stop([error]);
+    };
+    return traverse(data, traversal);
+  };
   return { owner, name: "traverseApply", wrap };
 }
