@@ -1,3 +1,4 @@
+import { serialize } from "node:v8";
 import { create } from "@bufbuild/protobuf";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -139,6 +140,8 @@ test.each([
     pickleCodec("any", small),
     [0x28, 0x28, ...repeated(20, 0x4e), 0x6c, ...repeated(19, 0x32), 0x6c, 0x2e],
   ],
+  // An object with the key 1000.
+  ["the gaps between numeric keys", structuredCloneCodec("any", small), serialize({ 1000: 1 })],
   // An array that announces 120 elements, and has none.
   ["announced elements", structuredCloneCodec("any", small), [0xff, 15, 0x41, 120, 0x24, 0, 120]],
 ])("%s count too", (_, codec, bytes) => {

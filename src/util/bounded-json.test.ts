@@ -10,7 +10,7 @@ function countOf(value) {
   return Object.values(value).reduce((sum, each) => sum + countOf(each), 4 + keyCount);
 }
 
-const tricky = fc.string({ unit: fc.constantFrom(...'"\\[]{},: a\né') });
+const tricky = fc.string({ unit: fc.constantFrom(...'"\\[]{},: a\né'.split("")) });
 const { value: values } = fc.letrec((tie) => ({
   value: fc.oneof(
     { depthSize: "small" },

@@ -162,7 +162,7 @@ export abstract class BinaryReader {
 
   protected elements(count: number, levelsLeft: number): unknown[] {
     this.#enter(count, levelsLeft);
-    // oxlint-disable-next-line unicorn/no-new-array -- `push` would reserve room for 17 elements.
+    // `push` would reserve room for 17 elements.
     const elements = new Array<unknown>(count);
     for (let index = 0; index < count; index += 1) elements[index] = this.element(levelsLeft);
     return elements;

@@ -5,6 +5,7 @@
  * Standard Schema has no option for that, and the libraries' own options miss records or range checks.
  * So this module intercepts a method of the schema during one synchronous call. It imports no library.
  */
+/* oxlint-disable no-underscore-dangle -- `_zod` is where zod shows its schemas to libraries. */
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
 import { ValueBudget } from "../../util/value-budget.ts";
 import { zodPartsOf } from "./schema-inspection.ts";
@@ -18,10 +19,11 @@ interface Interception {
 }
 
 /** Ends arktype's traversal. */
-class Stop {
+class Stop extends Error {
   readonly issues: readonly StandardSchemaV1.Issue[];
 
   constructor(issues: readonly StandardSchemaV1.Issue[]) {
+    super();
     this.issues = issues;
   }
 }
@@ -86,14 +88,16 @@ function forZod(schema: StandardSchemaV1): Interception[] {
       return run(payload, context);
     };
   return parts
-    .filter(({ def }) => def.element ?? def.valueType ?? def.rest ?? hasOtherValues(def.catchall))
+    .filter(
+      ({ def }) =>
+        def.element ?? def.valueType ?? def.rest ?? hasOtherValues(def.catchall?._zod.def.type),
+    )
     .map((owner) => ({ owner, name: "run", wrap }));
 }
 
 /** False for strict and loose objects, which have at most one issue for all undeclared members. */
-function hasOtherValues(catchall: object | undefined): boolean {
-  const type = (catchall as { def?: { type?: string } } | undefined)?.def?.type;
-  return catchall !== undefined && type !== "never" && type !== "unknown";
+function hasOtherValues(catchallType = "never"): boolean {
+  return catchallType !== "never" && catchallType !== "unknown";
 }
 
 /** @param hasIntersection An intersection forgives a key that only one side refuses, so it needs all. */
@@ -161,6 +165,8 @@ const morphCost = 7;
 /** An error that reaches the traversal's list is final, because a union's branches have their own. */
 function forArktype(owner: object, valuesMax: number): Interception {
   const wrap: Interception["wrap"] = (traverse) => (data: unknown, traversal: Traversal) => {
+    // A recursive type can arrive here again.
+    if (Object.hasOwn(traversal, "queueMorphs")) return traverse(data, traversal);
     const budget = new ValueBudget(valuesMax);
     const queueMorphs = traversal.queueMorphs.bind(traversal);
     traversal.queueMorphs = (morphs) => {

@@ -12,7 +12,7 @@ import { protobuf } from "./library.ts";
 import { delimited, fixed32, fixed64, groupEnd, groupStart, varint } from "./wire-fields.ts";
 
 /** `FeatureSet.FieldPresence.IMPLICIT` in descriptor.proto. */
-const implicitPresence: number = 2;
+const implicitPresence = 2;
 
 const wireTypeNames = ["VARINT", "I64", "LEN", "SGROUP", "EGROUP", "I32"];
 
@@ -52,9 +52,8 @@ export function costOf(message: DescMessage): number {
 
 function defaultCostOf(field: DescField): number {
   if (field.fieldKind === "list" || field.fieldKind === "map") return objectCost;
-  return field.presence === implicitPresence && field.message === undefined
-    ? valueCostOf(field)
-    : 0;
+  const presence: number = field.presence;
+  return presence === implicitPresence && field.message === undefined ? valueCostOf(field) : 0;
 }
 
 function valueCostOf({ message, scalar }: DescField): number {
