@@ -187,7 +187,9 @@ export abstract class BinaryReader {
       this.refuse(`the keys ${name} and "${name}", which are the same here`);
     const value = this.value(levelsLeft - 1);
     if (value === undefined) return;
-    prepareForKey(fields.object, name, fields.count++, this.#budget);
+    // Only a digit can begin a numeric key, and this test is cheaper than the call.
+    if (name.charCodeAt(0) <= 0x39)
+      prepareForKey(fields.object, name, fields.count++, this.#budget);
     fields.object[name] = value;
   }
 
@@ -197,7 +199,7 @@ export abstract class BinaryReader {
     if (valueCount > this.#bytes.length - this.#at) {
       this.refuse(`it ends too early: ${valueCount} values are announced`);
     }
-    this.spend(objectCost - 1 + valueCount);
+    this.#budget.spend(objectCost - 1 + valueCount);
   }
 
   /** A value's container has counted it as one already. */
@@ -213,6 +215,7 @@ export abstract class BinaryReader {
 /** The fields of an object that is being read. */
 export class Fields {
   readonly object: Record<string, unknown> = {};
+  /** How many keys may have been numeric. */
   count = 0;
   /** The keys that were integers; undefined until there is one. */
   #integers: Set<string> | undefined;

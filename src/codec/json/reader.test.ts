@@ -35,9 +35,13 @@ test.each([
 });
 
 test("refuses UTF-16 and what is not UTF-8", () => {
-  expect(() => readJson(Buffer.from("\ufeff[1]", "utf16le"), 512)).toThrow(/not UTF-8/);
-  expect(() => readJson(Buffer.from("[1]", "utf16le"), 512)).toThrow(CodecError);
-  expect(() => readJson(Uint8Array.of(0x22, 0xff, 0x22), 512)).toThrow(/not UTF-8/);
+  expect(() => readJson(Buffer.from("\ufeff[1]", "utf16le"), 512, new ValueBudget())).toThrow(
+    /not UTF-8/,
+  );
+  expect(() => readJson(Buffer.from("[1]", "utf16le"), 512, new ValueBudget())).toThrow(CodecError);
+  expect(() => readJson(Uint8Array.of(0x22, 0xff, 0x22), 512, new ValueBudget())).toThrow(
+    /not UTF-8/,
+  );
 });
 
 test("a key __proto__ is an own property and touches no prototype", () => {
