@@ -63,7 +63,7 @@ interface Open {
   /** The offset of an error's cause, once it has been read. */
   causeAt?: number;
   /** For an object: whether a key was read last. */
-  isAtValue?: boolean;
+  isAtValue: boolean;
   /** For an object: the last numeric key for which V8 has reserved room. */
   index?: number;
 }
@@ -137,7 +137,7 @@ class Scanner {
       this.#budget.spend(1);
       this.#nameInArray(tag, within.length);
     } else if (within.tag === "o") {
-      within.isAtValue = within.isAtValue !== true;
+      within.isAtValue = !within.isAtValue;
       if (within.isAtValue && tag === "I") this.#indexInObject(within);
       else this.#value(tag);
     } else if (within.tag !== "r") {
@@ -228,14 +228,14 @@ class Scanner {
         const length = this.#number();
         this.#announceElements(length);
         // A sparse array has a key before each element.
-        this.#enter({ tag, length, untilName: tag === "A" ? length : 0 });
+        this.#enter({ tag, length, untilName: tag === "A" ? length : 0, isAtValue: false });
         return;
       }
       case "o":
       case ";":
       case "'":
       case "r":
-        this.#enter({ tag, length: 0, untilName: Infinity });
+        this.#enter({ tag, length: 0, untilName: Infinity, isAtValue: false });
         return;
       case "~":
         throw this.#refusal("a resizable ArrayBuffer; send a view of it, or a copy");
