@@ -31,7 +31,9 @@ export function readPickle(
   budget: Budget,
   values: ValueBudget,
 ): unknown {
-  return new Machine(bytes, knows, budget).run(values);
+  // Each opcode takes a byte, so a short pickle needs no count.
+  const mayExceed = bytes.length * bytesCost > values.valuesMax;
+  return new Machine(bytes, knows, budget).run(mayExceed ? values : undefined);
 }
 
 class Machine {
@@ -49,10 +51,10 @@ class Machine {
     this.#budget = budget;
   }
 
-  run(values: ValueBudget): unknown {
+  run(values: ValueBudget | undefined): unknown {
     for (;;) {
       const code = this.#cursor.uint8();
-      values.spend(costs[code] ?? 1);
+      values?.spend(costs[code] ?? 1);
       const opcode = String.fromCharCode(code);
       if (opcode === ".") return this.#result();
       const literal = literals.get(opcode);
