@@ -23,8 +23,9 @@ export function misreadingsOf(reader: Schema, writer: Schema): readonly Obstacle
     return [incomparable(`one schema is in ${writer.notation}, the other in ${reader.notation}`)];
   }
   try {
-    // A JSON codec's own schema leaves this out, because every page would have to load the code.
     if (reader.notation === "json-schema") return changesOfMeaning(reader.text, writer.text);
+    if (reader.obstaclesFrom === undefined)
+      return [incomparable(`there is no comparison for this schema in ${reader.notation}`)];
     return unique(reader.obstaclesFrom(writer));
   } catch (cause) {
     return [incomparable(reasonOf(cause))];

@@ -17,10 +17,11 @@ export interface Schema {
   readonly isNewer?: boolean;
   /**
    * Lists the incompatibilities that prevent a reader with this schema from reading every value of
-   * the writer's schema. Empty if there are none.
+   * the writer's schema. Empty if there are none. A JSON Schema has it only from `loadSchema`, so that
+   * a page need not load the comparison; `compatible` compares any two neurons.
    * @param writer A schema in the same notation.
    */
-  obstaclesFrom(writer: Schema): readonly Obstacle[];
+  obstaclesFrom?(writer: Schema): readonly Obstacle[];
   /**
    * @internal For a format whose payloads need the writer's schema: returns a function that runs
    * `decode` with that schema. `decode` is that of this schema's codec, or of a wrapper around it.
@@ -34,6 +35,9 @@ export interface Schema {
   /** @internal For `json-schema`: the values in a payload of `outer`, before validation. @throws {Error} */
   readonly dataIn?: (outer: Decoder, payload: Uint8Array) => readonly unknown[];
 }
+
+/** A schema that can compare itself with another version. */
+export type ComparableSchema = Schema & Required<Pick<Schema, "obstaclesFrom">>;
 
 /** Lists the changes of meaning that harm one payload. @throws {Error} if it cannot tell. */
 export type ObstacleFinder = (payload: Uint8Array) => readonly Obstacle[];

@@ -2,6 +2,7 @@
 import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
 import { explain, Network } from "plexo/network";
 import { messageSchema, protobufCodec } from "plexo/protobuf";
+import { loadSchema } from "plexo/schemas";
 import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "../support/free-port.ts";
 
@@ -21,7 +22,10 @@ test("explain has only a note until a value does not fit", async () => {
   const marks: boolean[] = [];
   reader.on("incident", ({ kind }) => incidents.push(kind));
   reader.react(narrow, (_, { mismatch }) => void marks.push(mismatch !== undefined));
-  const obstacles = () => narrow.codec.schema.obstaclesFrom(wide.codec.schema);
+  const [own, other] = await Promise.all(
+    [narrow, wide].map(({ codec }) => loadSchema(codec.schema)),
+  );
+  const obstacles = () => own.obstaclesFrom(other);
   const state = () =>
     explain(network, narrow.name, { obstacles }).find(({ cause }) => cause === "schema")?.state;
 

@@ -1,11 +1,9 @@
 /** Wraps a JSON Schema document as the `Schema` of a codec. */
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
-import type { Obstacle, Schema } from "../schema.ts";
-import { Comparison } from "./compatibility.ts";
+import type { Schema } from "../schema.ts";
 import { omitComputedDefaults } from "./computed-defaults.ts";
 import type { BinaryValues } from "./conversion.ts";
 import { addHint, type Draft } from "./hints.ts";
-import type { Part } from "./subschema.ts";
 import { libraries } from "./vendor-options.ts";
 
 const notation = "json-schema";
@@ -16,10 +14,6 @@ export function jsonSchemaDocument(definition: object): Schema {
     notation,
     get text() {
       return JSON.stringify(definition, undefined, 2);
-    },
-    obstaclesFrom(writer): readonly Obstacle[] {
-      // Parse the text, because the schema may come from another copy of plexo.
-      return new Comparison(definition as Part, JSON.parse(writer.text) as Part).obstacles();
     },
   };
 }

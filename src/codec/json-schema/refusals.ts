@@ -1,7 +1,7 @@
 /** Finds the values of a writer that a reader refuses, by its JSON Schema and the hints in it. */
 import { isObject } from "../../util/checks/is-object.ts";
 import type { Obstacle, Schema } from "../schema.ts";
-import { jsonSchemaDocument } from "./document.ts";
+import { Comparison } from "./compatibility.ts";
 import { hasDefault, isSameVersion } from "./hints.ts";
 import { isLenient } from "./meaning.ts";
 import { type Keywords, partsIn, without } from "./subschema.ts";
@@ -11,13 +11,11 @@ const longPattern = /^the reader has pattern ".{60,}", which/;
 
 export function refusalsOf(reader: Schema, writer: Schema): readonly Obstacle[] {
   if (isSameVersion(reader.text, writer.text)) return [];
-  let hasFallbacks = false;
   const patterns = new Set<string>();
   const relaxed = parseWith(reader.text, (part) => {
     if (typeof part["pattern"] === "string") patterns.add(part["pattern"]);
     // An enum with a fallback reads new values too.
     if (!isLenient(part) || !hasDefault(part)) return part;
-    hasFallbacks = true;
     const anyOf = partsIn(part, "anyOf")?.map((each) =>
       isObject(each) ? withoutEnum(each) : each,
     );
@@ -32,8 +30,7 @@ export function refusalsOf(reader: Schema, writer: Schema): readonly Obstacle[] 
     if (implied.length === 0) return part;
     return { ...part, allOf: [...(partsIn(part, "allOf") ?? []), ...implied] };
   });
-  const taken = hasFallbacks ? jsonSchemaDocument(relaxed) : reader;
-  return taken.obstaclesFrom(jsonSchemaDocument(explicit)).map((each) => ({
+  return new Comparison(relaxed, explicit).obstacles().map((each) => ({
     ...each,
     reason: each.reason.replace(longPattern, "the reader has a pattern that"),
   }));
@@ -43,10 +40,10 @@ function withoutEnum(part: Keywords): Keywords {
   return "type" in part ? without(part, "enum") : part;
 }
 
-function parseWith(text: string, change: (part: Keywords) => Keywords): object {
+function parseWith(text: string, change: (part: Keywords) => Keywords): Keywords {
   return JSON.parse(text, (_, value: unknown) =>
     isObject(value) ? change(value) : value,
-  ) as object;
+  ) as Keywords;
 }
 
 /** Whether `wide` is `narrow` with further alternatives in one place, so that it matches more. */

@@ -3,6 +3,7 @@ import { msgpackCodec } from "plexo/msgpack";
 import * as v from "valibot";
 import { expect, test } from "vitest";
 import { z } from "zod";
+import { compareSchemas } from "../compare-schemas.ts";
 import { readFields } from "./fields.ts";
 
 const schemaOf = (member) => msgpackCodec(z.object({ member })).schema;
@@ -13,7 +14,7 @@ test.each([
   ["a class", z.instanceof(RegExp), z.string()],
   ["a limit of a bigint", z.bigint().max(5n), z.bigint()],
 ])("a reader with %s, which its schema lacks, is a doubt", (_, reader, writer) => {
-  expect(schemaOf(reader).obstaclesFrom(schemaOf(writer))).toContainEqual({
+  expect(compareSchemas(schemaOf(reader), schemaOf(writer))).toContainEqual({
     path: "/member",
     reason: "the reader checks more than its schema says",
     isDoubt: true,

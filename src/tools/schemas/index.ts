@@ -4,6 +4,7 @@
  */
 
 export { readFields, type SchemaField } from "../../codec/json-schema/fields.ts";
+export type { ComparableSchema } from "../../codec/schema.ts";
 export { idOfSchema } from "../../core/schema-identity.ts";
 export {
   type AnnouncedType,

@@ -1,7 +1,7 @@
 /** Turns an announced schema into one that can be compared with other versions. */
 import { compareSchemas } from "../../codec/compare-schemas.ts";
 import { jsonCodec } from "../../codec/json.ts";
-import type { Obstacle, Schema } from "../../codec/schema.ts";
+import type { ComparableSchema, Obstacle, Schema } from "../../codec/schema.ts";
 import type { SchemaText } from "../../plexus/network/description.ts";
 import { UsageError } from "../../util/errors.ts";
 import { isBinaryNotation, loadAnnouncedCodec } from "./load-binary-codecs.ts";
@@ -21,7 +21,7 @@ import { checkSchemaText, parseSchemaText } from "./schema-text.ts";
  * @throws {UsageError} (rejects) for any other notation, if the text cannot be parsed, or if the codec
  *   or its library is not available.
  */
-export async function loadSchema(schema: SchemaText): Promise<Schema> {
+export async function loadSchema(schema: SchemaText): Promise<ComparableSchema> {
   checkSchemaText("the schema given to loadSchema", schema);
   const { notation } = schema;
   let loaded: Schema | undefined;
@@ -39,7 +39,7 @@ export async function loadSchema(schema: SchemaText): Promise<Schema> {
 }
 
 /** Also checks the notation, because peers can announce any. */
-function withFullComparison(schema: Schema): Schema {
+function withFullComparison(schema: Schema): ComparableSchema {
   const { notation, text } = schema;
   const obstaclesFrom = (writer: Schema): readonly Obstacle[] => compareSchemas(schema, writer);
   const { typeName, descriptorSet } = schema;

@@ -155,7 +155,7 @@ describe.concurrent("plexo send, with a JSON Schema", () => {
   });
 
   test("sends, with one warning, if the schema cannot be read", async () => {
-    const schema = { notation: "json-schema", text: "{", obstaclesFrom: () => [] };
+    const schema = { notation: "json-schema", text: "{" };
     const office = await openOffice({ ...jsonCodec(), schema });
     const { exitCode, stderr } = await send(office, [good, good]);
     expect(stderr).toMatch(/^plexo: warning: the schema of office cannot be used: .*\n$/);

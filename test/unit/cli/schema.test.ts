@@ -12,8 +12,6 @@ function moduleWith(properties: string): string {
     const schema = {
       notation: "json-schema",
       text: '{"type":"object","properties":${properties}}',
-      obstaclesFrom: (writer) =>
-        writer.text === schema.text ? [] : [{ path: "/celsius", reason: "it has changed" }],
     };
     const codec = { name: "json", encode() {}, decode() {} };
     export const Temperature = { name: "dev.brewery.Temperature.json", codec: { ...codec, schema } };

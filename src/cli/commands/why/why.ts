@@ -1,10 +1,9 @@
 /** `plexo why`: finds out where the messages of a type get lost. */
 
-import type { Schema } from "plexo";
 import { type Ganglion, type Incident, PlexoError, Plexus } from "plexo";
 import type { ExplainOptions } from "plexo/network";
 import { diagnose, type Finding, Network } from "plexo/network";
-import { idOfSchema, loadSchema } from "plexo/schemas";
+import { type ComparableSchema, idOfSchema, loadSchema } from "plexo/schemas";
 import { onOneLine } from "../../../util/text/one-line.ts";
 import { awaitLateReplies } from "../../connect/late-replies.ts";
 import { joinAsObserver, observerUrlOf } from "../../connect/observe.ts";
@@ -179,7 +178,7 @@ async function obstaclesAmong(
   topic: string,
 ): Promise<ExplainOptions["obstacles"]> {
   const { senders = [], listeners = [] } = network.typeWithReaders(topic) ?? {};
-  const schemas = new Map<string, Schema>();
+  const schemas = new Map<string, ComparableSchema>();
   for (const { schema: announced } of [...senders, ...listeners]) {
     if (announced === undefined || schemas.has(idOfSchema(announced))) continue;
     // Skip an unreadable schema: its library may be missing, and a peer can announce any text.

@@ -1,13 +1,12 @@
 /** Explains whether the messages of a type arrive. */
-import type { Schema } from "plexo";
 import { explain, type Finding, type Network, type SchemaText } from "plexo/network";
-import { idOfSchema, loadSchema } from "plexo/schemas";
+import { type ComparableSchema, idOfSchema, loadSchema } from "plexo/schemas";
 
 const schemasMax = 64;
 
 export class Explainer {
   readonly #network: Network;
-  readonly #schemas = new Map<string, Promise<Schema | undefined>>();
+  readonly #schemas = new Map<string, Promise<ComparableSchema | undefined>>();
 
   constructor(network: Network) {
     this.#network = network;
@@ -15,7 +14,7 @@ export class Explainer {
 
   async explain(topic: string): Promise<readonly Finding[]> {
     const { senders = [], listeners = [] } = this.#network.typeWithReaders(topic) ?? {};
-    const loaded = new Map<string, Schema | undefined>();
+    const loaded = new Map<string, ComparableSchema | undefined>();
     for (const { schema } of [...senders, ...listeners]) {
       if (schema !== undefined) loaded.set(idOfSchema(schema), await this.#load(schema));
     }
@@ -27,7 +26,7 @@ export class Explainer {
     });
   }
 
-  #load(text: SchemaText): Promise<Schema | undefined> {
+  #load(text: SchemaText): Promise<ComparableSchema | undefined> {
     const id = idOfSchema(text);
     // An unreadable schema is not compared: its library may be missing, and a peer can announce any text.
     const schema = this.#schemas.get(id) ?? loadSchema(text).catch(() => undefined);
