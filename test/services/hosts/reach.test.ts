@@ -98,7 +98,8 @@ describe.for(transports)("$url", ({ url, className }) => {
     expect(await packets()).toEqual(noPackets);
     expect(sendersOf(listener)).toEqual(["talker"]);
     await expectSenders(ways.receivers, ways.senders);
-    for (const { name, stderr } of ways.library) expect(stderr, name).not.toMatch(reachWarning);
+    for (const { name, stderr } of ways.library)
+      expect(stderr, `the output of ${name}`).not.toMatch(reachWarning);
     expect(await exposedSocketsOf(hosts)).toEqual([]);
     for (const program of ways.all) await program.stop();
     expect(await packets(), "after the programs have closed").toEqual(noPackets);
@@ -114,8 +115,8 @@ describe.for(transports)("$url", ({ url, className }) => {
     await Promise.all(programs.map(({ ended }) => ended));
     expect(await packets()).toEqual(noPackets);
     for (const { name, stdout, stderr } of programs) {
-      expect(stdout + stderr, name).toContain("?open");
-      expect(stdout + stderr, name).toMatch(/\bkey\b|PLEXO_KEY/);
+      expect(stdout + stderr, `the output of ${name}`).toContain("?open");
+      expect(stdout + stderr, `the output of ${name}`).toMatch(/\bkey\b|PLEXO_KEY/);
     }
   });
 
@@ -139,7 +140,7 @@ describe.for(transports)("$url", ({ url, className }) => {
     );
 
     expect(sendersOf(local).filter((name) => name !== "open")).toEqual(["friend"]);
-    for (const other of others) expect(sendersOf(other), other.name).not.toContain("local");
+    for (const other of others) expect(sendersOf(other), `at ${other.name}`).not.toContain("local");
   });
 
   test("with `?open`, each way in finds the LAN without an address", async (context) => {
