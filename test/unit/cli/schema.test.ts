@@ -51,7 +51,16 @@ test("lists the neurons of a module, and the languages of their schemas", async 
 });
 
 test.each([
-  ["newer.mjs", [], 1, ["backward: no, ", "forward: no, ", "backward at /celsius: it has changed"]],
+  [
+    "newer.mjs",
+    [],
+    1,
+    [
+      "backward: no, ",
+      "forward: no, ",
+      "backward at /celsius: the reader takes string, not number",
+    ],
+  ],
   ["newer.mjs", ["--need", "backward"], 1, ["backward: no, "]],
   ["older.mjs", [], 0, ["backward: yes, ", "forward: yes, "]],
 ])("compares a version with %s, %j: ends with %i", async (newer, options, code, lines) => {
