@@ -3,7 +3,7 @@ import { pretendInterfaces } from "../../test/support/host-interfaces.ts";
 import { UsageError } from "../util/errors.ts";
 import { decideReach } from "./reach.ts";
 
-const remedies = /keygen --shared FILE.*PLEXO_KEY=FILE.*\?open/;
+const remedies = /PLEXO_KEY=FILE.*keygen --shared FILE.*\?open/;
 const peers = (...hosts) => ({ peers: hosts.map((host) => ({ host })) });
 
 beforeEach(() => pretendInterfaces({ lo: "127.0.0.1/8", eth0: "10.0.0.1/24" }));

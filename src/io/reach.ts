@@ -5,8 +5,8 @@ import { UsageError } from "../util/errors.ts";
 import { hostInterfaces } from "./host-interfaces.ts";
 
 export const reachRemedy: string =
-  'run "npx plexo keygen --shared FILE" and set PLEXO_KEY=FILE on each machine, or add ?open to the URL, ' +
-  "which admits every host on the network";
+  'set PLEXO_KEY=FILE to the key that your machines share ("npx plexo keygen --shared FILE" creates one), ' +
+  "or add ?open to the URL, which admits every host on the network";
 
 /** The options that bear on the decision. */
 export interface ReachOptions {

@@ -154,7 +154,7 @@ class Reader {
       this.#latestOutput = () => program.output;
     } else if (command === "export") {
       const [variable = "", value = ""] = name.split("=");
-      terminal.variables[variable] = value;
+      terminal.variables[variable] = value.replace("$PWD", this.#project.folder);
     } else if (line.startsWith("npx plexo keygen ")) await expectSuccess(start(plexo));
     else if (line.startsWith("npx plexo ")) {
       // The commands observe for a limited time, in which a busy machine may not run every program.

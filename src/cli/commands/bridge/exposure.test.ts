@@ -62,3 +62,12 @@ test.each([
     "mqtt://c": ["a.>"],
   });
 });
+
+test("a forgotten key gives a broker for devices no further topics", () => {
+  for (const broker of ["mqtt://b?devices", `mqtt://b?devices&${login}`]) {
+    const limits = { [broker]: ["plexo.devices.>"] };
+    expect(limitsOf([broker, keyed])).toEqual(limits);
+    expect(limitsOf([broker, "mesh://"])).toEqual(limits);
+    expect(limitsOf([broker, "mesh://?interface=127.0.0.1"])).toEqual({});
+  }
+});

@@ -7,14 +7,15 @@ import { brokerUrlIn, readsDevices } from "./devices.ts";
 
 export const deviceTopics = "plexo.devices.>";
 
-/** What keeps others out of a network. A `local` one does not leave this machine. */
-type Protection = "key" | "encrypted login" | "unencrypted login" | "local" | "none";
+/** What keeps others out of a network. A `local` one does not leave this machine, and one with `no key` would with a key. */
+type Protection = "key" | "encrypted login" | "unencrypted login" | "no key" | "local" | "none";
 
 /** For each protection, the weaker ones that would undo it. */
 const undoneBy: Readonly<Record<Protection, readonly Protection[]>> = {
   key: ["none", "unencrypted login"],
   "encrypted login": ["none"],
   "unencrypted login": ["none"],
+  "no key": [],
   local: [],
   none: [],
 };
@@ -39,7 +40,12 @@ export function topicsOfOpenUrls(
   const topicsByUrl = new Map<string, readonly string[]>();
   for (const url of urls) {
     const protection = protectionOf(url, env);
-    const exposed = urls.find((other) => undoneBy[protectionOf(other, env)].includes(protection));
+    // Forgetting the key must not give a broker for devices the topics that the key would withhold.
+    const mayLackKey = readsDevices(url) && routes === undefined;
+    const exposed = urls.find((other) => {
+      const its = protectionOf(other, env);
+      return undoneBy[its === "no key" && mayLackKey ? "key" : its].includes(protection);
+    });
     if (exposed === undefined) continue;
     const hasDevices = readsDevices(url) || (routes !== undefined && url === brokerUrlIn(urls));
     const topics = hasDevices ? [deviceTopics, ...named] : named;
@@ -65,7 +71,8 @@ function protectionOf(given: string, env: Shell["env"]): Protection {
   const hasAny = (...names: readonly string[]): boolean => names.some((name) => query.has(name));
   if (traitsOf(url).takesSharedKey === true) {
     if (hasAny("key") || env["PLEXO_KEY"]) return "key";
-    return hasAny("open") && query.get("open") !== "false" ? "none" : "local";
+    if (hasAny("open") && query.get("open") !== "false") return "none";
+    return hasAny("interface") ? "local" : "no key";
   }
   // The `key` of a WebSocket server belongs to its own certificate, and keeps nobody out.
   if (hasAny("curve") || (/^mqtts:/i.test(url) && hasAny("key"))) return "key";
