@@ -83,6 +83,16 @@ test("arktype's morphs have a budget, because it queues them all", () => {
   expect(() => jsonCodec(schema, { valuesMax: 6 * count }).decode(bytes)).toThrow("(valuesMax)");
 });
 
+test("an arktype morph that calls its own schema gets that call's errors", () => {
+  const orNull = (child) => {
+    const result = schema(child);
+    return result instanceof type.errors ? null : result;
+  };
+  const schema = type({ counts: "number[]", "child?": type("unknown").pipe(orNull) });
+  const bytes = jsonCodec().encode({ counts: listOf(1), child: { counts: "none" } });
+  expect(jsonCodec(schema).decode(bytes)).toEqual({ counts: listOf(1), child: null });
+});
+
 test("an Ajv with allErrors stops early, and keeps its options", () => {
   let checkCount = 0;
   const ajv = new Ajv({ allErrors: true });

@@ -15,7 +15,8 @@ type Method = (first: never, second: never) => unknown;
 interface Interception {
   readonly owner: object;
   readonly name: string;
-  readonly wrap: (original: (first: unknown, second: unknown) => unknown) => Method;
+  /** @param root The value that is being validated. */
+  readonly wrap: (original: (first: unknown, second: unknown) => unknown, root: unknown) => Method;
 }
 
 /** Ends arktype's traversal. */
@@ -33,7 +34,7 @@ export function failingFast(schema: StandardSchemaV1, valuesMax: number): Standa
   let interceptions: readonly Interception[] | undefined;
   const validate: StandardSchemaV1.Props["validate"] = (value) => {
     interceptions ??= interceptionsFor(schema, valuesMax);
-    const restorers = interceptions.map(intercept);
+    const restorers = interceptions.map((each) => intercept(each, value));
     try {
       return schema["~standard"].validate(value);
     } catch (cause) {
@@ -47,10 +48,10 @@ export function failingFast(schema: StandardSchemaV1, valuesMax: number): Standa
 }
 
 /** Returns the function that restores the method. A frozen schema stays as it is. */
-function intercept({ owner, name, wrap }: Interception): () => void {
+function intercept({ owner, name, wrap }: Interception, root: unknown): () => void {
   const original: unknown = Reflect.get(owner, name);
   if (typeof original !== "function") return () => undefined;
-  Reflect.set(owner, name, wrap(original.bind(owner) as () => unknown));
+  Reflect.set(owner, name, wrap(original.bind(owner) as () => unknown, root));
   return () => Reflect.set(owner, name, original);
 }
 
@@ -164,9 +165,9 @@ const morphCost = 7;
 
 /** An error that reaches the traversal's list is final, because a union's branches have their own. */
 function forArktype(owner: object, valuesMax: number): Interception {
-  const wrap: Interception["wrap"] = (traverse) => (data: unknown, traversal: Traversal) => {
-    // A recursive type can arrive here again.
-    if (Object.hasOwn(traversal, "queueMorphs")) return traverse(data, traversal);
+  const wrap: Interception["wrap"] = (traverse, root) => (data: unknown, traversal: Traversal) => {
+    // A recursive type arrives here again, and so does a morph that calls the schema and reads its errors.
+    if (data !== root || Object.hasOwn(traversal, "queueMorphs")) return traverse(data, traversal);
     const budget = new ValueBudget(valuesMax);
     const queueMorphs = traversal.queueMorphs.bind(traversal);
     traversal.queueMorphs = (morphs) => {
