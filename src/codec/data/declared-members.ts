@@ -31,6 +31,8 @@ export class DeclaredMembers {
   readonly #isOpen: boolean;
   /** True if any member is declared at any depth, or if the schema cannot tell. */
   #takesAnything = false;
+  /** True if an alternative is a list of anything. */
+  #takesAnyItems = false;
   readonly #tag: Tag | undefined;
   /** The member in which the alternatives have different constants, if there is one. */
   readonly #tagName: string | undefined;
@@ -67,6 +69,7 @@ export class DeclaredMembers {
     if (!isMembers(value) || this.#takesAnything || this.#parts.size === 0) return undefined;
     let found: Path[] | undefined;
     if (Array.isArray(value)) {
+      if (this.#takesAnyItems) return undefined;
       const elements = this.#childAt(undefined);
       for (let index = 0; index < value.length; index += 1) {
         const paths = elements.undeclaredIn(value[index]);
@@ -131,18 +134,20 @@ export class DeclaredMembers {
     const tag = this.#tag;
     if (tag && isAlternative && constantsIn(part, tag.name)?.includes(tag.value) === false) return;
     this.#parts.add(part);
-    const { $ref, $dynamicRef, anyOf, oneOf, allOf, type, properties } = part;
+    const { $ref, $dynamicRef, anyOf, oneOf, allOf, properties } = part;
     const reference = $ref ?? $dynamicRef;
     if (typeof reference === "string") this.#add(lookUp(this.#root, reference), isAlternative);
     for (const each of [anyOf ?? [], oneOf ?? []].flat()) this.#add(each, true);
     const dependent = Object.values(part["dependentSchemas"] ?? part["dependencies"] ?? {});
     const others = [allOf, part["if"], part["then"], part["else"], dependent].flat();
     for (const each of others.filter(isMembers)) this.#add(each, false);
-    // An alternative that takes any object.
-    const names = properties ?? reference ?? anyOf ?? oneOf ?? allOf ?? part["required"];
-    const takesObjects = type === "object" || Object.keys(part).length === 0;
+    // An alternative that takes any object, or any list.
+    if (!isAlternative || (reference ?? anyOf ?? oneOf ?? allOf) !== undefined) return;
+    const names = properties ?? part["required"];
     const isMap = isMembers(part["additionalProperties"] ?? part["patternProperties"]);
-    this.#takesAnything ||= isAlternative && takesObjects && names === undefined && !isMap;
+    const items = part["items"] ?? part["prefixItems"];
+    this.#takesAnything ||= mayBeObject(part) && (names ?? items) === undefined && !isMap;
+    this.#takesAnyItems ||= [part["type"]].flat().includes("array") && items === undefined;
   }
 
   #others(): unknown[] {
@@ -156,6 +161,12 @@ export class DeclaredMembers {
     const all = [...this.#parts].flatMap((part) => keywords.map((keyword) => part[keyword]));
     return all.filter(Boolean) as Part[];
   }
+}
+
+function mayBeObject(part: Part): boolean {
+  const constants = "const" in part ? [part["const"]] : part["enum"];
+  if (Array.isArray(constants)) return constants.some(isMembers);
+  return "type" in part ? [part["type"]].flat().includes("object") : !("not" in part);
 }
 
 /** The values that a subschema allows for a member; undefined if it does not list them. */

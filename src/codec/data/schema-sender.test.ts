@@ -253,6 +253,27 @@ describe("undeclared members", () => {
     },
   );
 
+  test.each([{ type: ["object", "null"] }, { description: "anything" }, { const: { tank: "A" } }])(
+    "do not exist in an object that an alternative without properties takes: %j",
+    (open) => {
+      const codec = jsonSchemaCodec({ anyOf: [person, open] });
+      expect(sent(codec, { tank: "A" })).toEqual({ tank: "A" });
+    },
+  );
+
+  test.each([{ type: "null" }, { const: "nobody" }, { not: {} }, { type: "array" }])(
+    "are omitted beside an alternative that takes no object: %j",
+    (other) => {
+      const codec = jsonSchemaCodec({ anyOf: [person, other] });
+      expect(sent(codec, { name: "Aiko", salary: 4200 })).toEqual({ name: "Aiko" });
+    },
+  );
+
+  test("do not exist in a list that an alternative takes with any items", () => {
+    const codec = jsonSchemaCodec({ anyOf: [{ type: "array", items: person }, { type: "array" }] });
+    expect(sent(codec, [{ tank: "A" }])).toEqual([{ tank: "A" }]);
+  });
+
   test.each([msgpackCodec, cborCodec])("are omitted in a binary format: %#", (codecOf) => {
     for (const validate of ["both", "receive", "none"]) {
       const bytes = codecOf(zodOf({}), { validate }).encode(row());
