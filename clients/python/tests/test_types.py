@@ -9,7 +9,15 @@ from typing import Annotated, Any, NamedTuple
 
 import pytest
 from brewery import Reading
-from pydantic import BaseModel, BeforeValidator, Field, PlainSerializer, SecretStr, create_model
+from pydantic import (
+    AfterValidator,
+    BaseModel,
+    BeforeValidator,
+    Field,
+    PlainSerializer,
+    SecretStr,
+    create_model,
+)
 from typing_extensions import TypedDict
 
 from plexo_connect import CodecError, Neuron, Unit
@@ -200,6 +208,16 @@ def test_undeclared_member_is_omitted_and_logged_once(model, value, sent, pointe
 def test_declared_members_are_sent_without_a_warning(model, value, sent, caplog):
     assert json.loads(Neuron("User", "dev", model).codec.encode(value)) == sent
     assert caplog.messages == []
+
+
+def test_omission_leaves_the_other_members_as_given():
+    class Shift(BaseModel):
+        user: User
+        hours: Annotated[int, AfterValidator(lambda hours: hours + 1)]
+
+    codec = Neuron("Shift", "dev", Shift).codec
+    shift = Shift.model_construct(user=ROW, hours=8)
+    assert json.loads(codec.encode(shift)) == {"user": NAMED, "hours": 8}
 
 
 def test_large_float_of_javascript_is_read():

@@ -13,3 +13,13 @@ def omitted_in(given: object, kept: object, pointer: str = "") -> Iterator[str]:
             yield from omitted_in(member, others[name], f"{pointer}/{name}")
         elif isinstance(given, dict) and isinstance(kept, dict):
             yield f"{pointer}/{name}"
+
+
+def without_omitted(given: object, kept: object) -> object:
+    """Return the JSON data `given` without the members that `kept` lacks."""
+    if isinstance(given, dict) and isinstance(kept, dict):
+        return {name: without_omitted(given[name], kept[name]) for name in given if name in kept}
+    if isinstance(given, list) and isinstance(kept, list) and len(given) == len(kept):
+        return list(map(without_omitted, given, kept))
+    # A container that a validator has reshaped may have undeclared members anywhere.
+    return kept if isinstance(given, dict | list) else given
