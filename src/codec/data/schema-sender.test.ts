@@ -274,6 +274,15 @@ describe("undeclared members", () => {
     expect(sent(codec, [{ tank: "A" }])).toEqual([{ tank: "A" }]);
   });
 
+  const byName = (rows) => new Map(rows.map((each) => [each.name, each]));
+  test.each([
+    z.array(z.object({ name: z.string() })).transform(byName),
+    v.pipe(v.array(v.object({ name: v.string() })), v.transform(byName)),
+  ])("are omitted from rows that a transform puts into a Map: %#", (schema) => {
+    const codec = jsonCodec(schema, { toWire: (rows) => [...rows.values()] });
+    expect(sent(codec, byName([{ name: "Aiko", salary: 4200 }]))).toEqual([{ name: "Aiko" }]);
+  });
+
   test.each([msgpackCodec, cborCodec])("are omitted in a binary format: %#", (codecOf) => {
     for (const validate of ["both", "receive", "none"]) {
       const bytes = codecOf(zodOf({}), { validate }).encode(row());

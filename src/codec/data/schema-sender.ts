@@ -116,8 +116,8 @@ export class SchemaSender {
       this.#mayConvert && differences.mayBeRenamed && this.#reads(lost, wire, output);
     if (isRenamed) changes.push(...lost.map((path) => ({ path, isReshaped: true })));
     const inverse = this.#inverse ?? ((same) => same);
+    const again = changes.length > 0 ? this.#tryCheck(() => inverse(output)) : undefined;
     if (changes.length > 0) {
-      const again = this.#tryCheck(() => inverse(output));
       let rerun: unknown;
       const isAllowed = ({ path, isReshaped, isBesideGain }: Change): boolean => {
         const [sent, received] = [partAt(value, path), partAt(output, path)];
@@ -139,8 +139,11 @@ export class SchemaSender {
       const refused = changes.find((change) => !isAllowed(change));
       if (refused !== undefined) throw failure ?? this.#changeError(refused.path, value, output);
     }
-    if (lost.length === differences.lost.length) return this.#omit(wire, lost, output, output);
-    // The inverse has moved or left out a lost member, so compare in the form that is sent.
+    // A changed part, such as a Map, can hide lost members.
+    const mayHideSome = this.#options.toWire !== undefined && again !== undefined;
+    if (lost.length === differences.lost.length && !mayHideSome)
+      return this.#omit(wire, lost, output, output);
+    // The inverse may have moved or left out a lost member, so compare in the form that is sent.
     const kept = inverse(output);
     return this.#omit(wire, new Differences(wire, kept).lost, output, kept);
   }
