@@ -2,10 +2,11 @@
 
 import json
 import random
+from collections.abc import Sequence
 from typing import Annotated, Any
 
 import pytest
-from pydantic import BaseModel, Field, ValidationError
+from pydantic import BaseModel, Field, ValidationError, field_validator
 
 from plexo_connect import CodecError, Neuron
 
@@ -66,3 +67,28 @@ def test_validation_of_a_large_payload_stops_at_the_first_wrong_item(row: object
         assert caught.value.__cause__.error_count() == 1
     batch = Batch(rows=[Row(celsius=1)] * 2_000)
     assert codec.decode(codec.encode(batch)) == batch
+
+
+class Sieve(BaseModel):
+    numbers: list[int]
+
+    @field_validator("numbers", mode="wrap")
+    @classmethod
+    def drop_wrong(cls, items: Any, validate: Any) -> Any:
+        try:
+            return validate(items)
+        except ValidationError as error:
+            wrong = {each["loc"][0] for each in error.errors()}
+            return validate([item for index, item in enumerate(items) if index not in wrong])
+
+
+def test_a_wrap_validator_gets_all_errors_of_a_large_payload() -> None:
+    payload = json.dumps({"numbers": [*range(3_000), "a", "b"]})
+    assert Neuron("Sieve", "dev", Sieve).codec.decode(payload).numbers == [*range(3_000)]
+
+
+def test_a_sequence_stops_early_too() -> None:
+    with pytest.raises(CodecError) as caught:
+        Neuron("Rows", "dev", Sequence[Row]).codec.decode(json.dumps([{}] * 2_000))
+    assert isinstance(caught.value.__cause__, ValidationError)
+    assert caught.value.__cause__.error_count() == 1

@@ -155,3 +155,11 @@ test.each([
   );
   expect(outcomes.size).toBe(2);
 });
+
+test("a valibot fallback that reads its dataset gets all items of a large payload", () => {
+  const numbers = v.fallback(v.array(v.number()), ({ value }) => value.filter(Number.isFinite));
+  const bytes = jsonCodec().encode({ numbers: ["wrong", ...listOf(1)] });
+  const schema = v.object({ numbers });
+  for (const each of [schema, toStandardJsonSchema(schema)])
+    expect(jsonCodec(each).decode(bytes)).toEqual({ numbers: listOf(1) });
+});

@@ -8,7 +8,7 @@
 /* oxlint-disable no-underscore-dangle -- `_zod` is where zod shows its schemas to libraries. */
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
 import { ValueBudget } from "../../util/value-budget.ts";
-import { zodPartsOf } from "./schema-inspection.ts";
+import { hasReadingFallback, zodPartsOf } from "./schema-inspection.ts";
 
 type Method = (first: never, second: never) => unknown;
 
@@ -134,15 +134,20 @@ function forValibot(schema: StandardSchemaV1): Interception[] {
   const wrap: Interception["wrap"] =
     (run) => (dataset: unknown, config: { abortEarly?: boolean }) =>
       run(dataset, config.abortEarly ? config : { ...config, abortEarly: true });
-  const owners = "~run" in schema ? [schema] : wrappedCollections(schema);
+  const parts = "~run" in schema ? [schema] : wrappedParts(schema);
+  // Such a fallback would get only the items before the first issue.
+  if (parts.some(hasReadingFallback)) return [];
+  const owners = parts.filter(
+    (part) => part === schema || "item" in part || "value" in part || "rest" in part,
+  );
   return owners.map((owner) => ({ owner, name: "~run", wrap }));
 }
 
 /** `toStandardJsonSchema` hides the valibot schema, and shows its parts only during a conversion. */
-function wrappedCollections(schema: StandardSchemaV1): object[] {
-  const collections = new Set<object>();
+function wrappedParts(schema: StandardSchemaV1): object[] {
+  const parts = new Set<object>();
   const overrideSchema = ({ valibotSchema: part }: { valibotSchema: object }): void => {
-    if ("item" in part || "value" in part || "rest" in part) collections.add(part);
+    parts.add(part);
   };
   const { jsonSchema } = schema["~standard"] as Partial<StandardJSONSchemaV1.Props>;
   const options = { target: "draft-07", libraryOptions: { errorMode: "ignore", overrideSchema } };
@@ -152,7 +157,7 @@ function wrappedCollections(schema: StandardSchemaV1): object[] {
   } catch {
     // A schema without a JSON Schema still validates.
   }
-  return [...collections];
+  return [...parts];
 }
 
 interface Traversal {

@@ -119,6 +119,15 @@ export function mayConvert(schema: StandardSchemaV1): boolean {
   );
 }
 
+/** True if a part of a valibot schema has a fallback function that reads what was validated so far. */
+export function hasReadingFallback(schema: object): boolean {
+  return somePart<object>(
+    schema,
+    (part) => Object.values(part).filter(isMembers),
+    (part) => "fallback" in part && typeof part.fallback === "function" && part.fallback.length > 0,
+  );
+}
+
 /**
  * Applies the `encode` of each `z.codec` in `schema`, and leaves the other parts of `value` as they
  * are. `z.encode` would refuse the whole value for one `transform` or one omitted default.

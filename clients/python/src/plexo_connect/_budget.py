@@ -56,6 +56,9 @@ def _with_fail_fast(part: Any, classes: set[Any]) -> Any:
     kind = part.get("type")
     if not isinstance(kind, str):
         return {name: _with_fail_fast(member, classes) for name, member in part.items()}
+    # The user's wrap validator may need all errors, as when it drops the wrong items.
+    if kind == "function-wrap" and not _is_pydantics(part["function"]["function"]):
+        return part
     if kind in ("model", "dataclass"):
         classes.add(part["cls"])
     copy = {
@@ -63,3 +66,7 @@ def _with_fail_fast(part: Any, classes: set[Any]) -> Any:
         for name, member in part.items()
     }
     return {**copy, "fail_fast": True} if kind in _COLLECTIONS else copy
+
+
+def _is_pydantics(function: Any) -> bool:
+    return str(getattr(function, "__module__", "")).startswith("pydantic.")
