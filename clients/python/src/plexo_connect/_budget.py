@@ -11,8 +11,8 @@ _OBJECT_COST = 4
 # The last quote is optional, so that a string without an end is not read once for each escape.
 _replace_strings = re.compile(rb'"[^"\\]*+(?:\\.[^"\\]*+)*+"?', re.DOTALL).subn
 _COLLECTIONS = {"list", "tuple", "set", "frozenset", "deque", "dict"}
-# These members of a schema hold the user's data instead of schemas.
-_DATA_MEMBERS = {"default", "expected", "members", "metadata", "config"}
+# These members of a schema hold the user's data, or do not concern validation.
+_DATA_MEMBERS = {"default", "expected", "members", "metadata", "config", "serialization"}
 
 
 def check_values(data: bytes, values_max: int) -> None:
