@@ -15,7 +15,7 @@ type Served = Awaited<ReturnType<typeof startServe>>["reader"];
 type Routes = Record<string, () => string | Promise<string>>;
 
 const codec = jsonCodec(z.object({ amount: z.number() }));
-export const typeOf = (name: string, options = {}) => new Neuron(name, "shop", codec, options);
+const typeOf = (name: string, options = {}) => new Neuron(name, "shop", codec, options);
 export const Login = new Question(typeOf("Login"), typeOf("Session"));
 // This type carries both readings and replies.
 export const Price = new Question(typeOf("GetPrice"), typeOf("Price"));
