@@ -82,8 +82,8 @@ test.for(["mesh://cellar", "multicast://"])(
     await start(context, host, `PLEXO_VIA="${url}" exec ${example("sensor")}`).prints("sent 1");
     for (const command of ["ls", "doctor"]) {
       const [, suggested] = /use: npx plexo (.*)/.exec(await run(command)) ?? [];
-      expect(suggested, command).toContain(url);
-      expect(await run(`${suggested}`), command).toContain(topic);
+      expect(suggested, `plexo ${command}`).toContain(url);
+      expect(await run(`${suggested}`), `plexo ${command}`).toContain(topic);
     }
     expect(await run(`echo ${topic} --for 100ms`)).toContain(`--for 100ms --via ${url}`);
     const findings = await run(`why ${topic}`);

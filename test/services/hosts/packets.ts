@@ -23,6 +23,7 @@ export async function countPackets(lan: Lan): Promise<() => Promise<PacketCounts
   return async () => {
     const listed = await lan.switch.nft("list counters table netdev capture");
     const counts = [...listed.matchAll(/counter (\w+) \{\s*packets (\d+)/g)];
-    return Object.fromEntries(counts.map(([, name, count]) => [name, Number(count)]));
+    const entries = counts.map(([, name, count]) => [name, Number(count)] as const);
+    return Object.fromEntries(entries) as PacketCounts;
   };
 }
