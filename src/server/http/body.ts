@@ -63,7 +63,6 @@ export function parseBody(
     return postedOf(json);
   } catch (cause) {
     if (cause instanceof Problem) throw cause;
-    if (cause instanceof CodecError) throw new Problem(413, "too-large", cause.message);
     throw new Problem(400, "malformed", `the body is not JSON in UTF-8: ${reasonOf(cause)}`);
   }
 }
@@ -134,7 +133,12 @@ function isJsonString(text: string): boolean {
 
 /** @throws {SyntaxError | Problem} */
 function postedOf(json: string): Posted {
-  const value: unknown = parseBoundedJson(json);
+  let value: unknown;
+  try {
+    value = parseBoundedJson(json);
+  } catch (cause) {
+    throw cause instanceof CodecError ? new Problem(413, "too-large", cause.message) : cause;
+  }
   checkLimits(value, "the number", 0);
   return { json, value };
 }
