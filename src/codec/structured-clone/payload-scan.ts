@@ -134,7 +134,8 @@ class Scanner {
       for (let count = 0; count < end.numbers; count += 1) this.#number();
     } else if (within.untilName === 0) {
       within.untilName = 1;
-      this.#budget.spend(1);
+      // V8 may write any array with its indexes, which are not allocated.
+      if (tag !== "I") this.#budget.spend(1);
       this.#nameInArray(tag, within.length);
     } else if (within.tag === "o") {
       within.isAtValue = !within.isAtValue;
