@@ -20,8 +20,14 @@ interface Field {
   readonly isNullable: boolean;
 }
 
-/** Receivers accept unknown fields, so that later versions can add some. */
-export function flatCodec<T>(types: Readonly<Record<keyof T, FieldType>>): Codec<T> {
+/**
+ * Receivers accept unknown fields, so that later versions can add some.
+ * @param alsoSent The undeclared members that a sender does not omit.
+ */
+export function flatCodec<T>(
+  types: Readonly<Record<keyof T, FieldType>>,
+  alsoSent: readonly string[] = [],
+): Codec<T> {
   const fields = Object.entries<FieldType>(types).map(([name, type]) => ({
     name,
     base: type.replace(/\?| or null/, ""),
@@ -34,7 +40,10 @@ export function flatCodec<T>(types: Readonly<Record<keyof T, FieldType>>): Codec
     properties: Object.fromEntries(fields.map((field) => [field.name, schemaOf(field)])),
     required: fields.filter((field) => !field.isOptional).map((field) => field.name),
   };
-  const declared = new DeclaredMembers(document);
+  const declared = new DeclaredMembers({
+    ...document,
+    required: [...document.required, ...alsoSent],
+  });
   return makeJsonCodec<T>(
     {
       toWire: (value) => omitByDocument(checked(fields, value, "value"), declared, {}),

@@ -163,32 +163,35 @@ export const DeviceEvent: Neuron<DeviceEvent> = new Neuron(
   }),
 );
 
+/** The adapter refuses a command with a `fallback`. If the sender omitted it, the device would start without one. */
+const refusedMembers = ["fallback"];
+
 /** The command for buttons. */
 export const Press: Neuron<Press> = new Neuron(
   "Press",
   devices,
-  flatCodec<Press>({ entity: "string" }),
+  flatCodec<Press>({ entity: "string" }, refusedMembers),
 );
 
 /** The command for switches, lights and fans. */
 export const SetFlag: Neuron<SetFlag> = new Neuron(
   "SetFlag",
   devices,
-  flatCodec<SetFlag>({ entity: "string", value: "boolean" }),
+  flatCodec<SetFlag>({ entity: "string", value: "boolean" }, refusedMembers),
 );
 
 /** The command for numbers, set points, positions and brightness. */
 export const SetNumber: Neuron<SetNumber> = new Neuron(
   "SetNumber",
   devices,
-  flatCodec<SetNumber>({ entity: "string", value: "number" }),
+  flatCodec<SetNumber>({ entity: "string", value: "number" }, refusedMembers),
 );
 
 /** The command for selects, texts, modes, locks, covers and valves. */
 export const SetText: Neuron<SetText> = new Neuron(
   "SetText",
   devices,
-  flatCodec<SetText>({ entity: "string", value: "string" }),
+  flatCodec<SetText>({ entity: "string", value: "string" }, refusedMembers),
 );
 
 /** Sent for each command that was refused. */
