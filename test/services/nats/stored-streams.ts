@@ -111,9 +111,14 @@ async function addConsumer(
 async function restorePosition(manager: JetStreamManager, stream: string, stored: StoredConsumer) {
   const { config, deliveredSeq, unacked, waitingCount } = stored;
   const consumer = await manager.jetstream().consumers.get(stream, config.durable_name);
-  const deliveredCount = (await consumer.info()).num_pending - waitingCount;
   const jobs = [];
-  for (let count = 0; count < deliveredCount; count++) jobs.push(await consumer.next());
+  // The server counts a consumer's messages some time after it has stored them.
+  await expect
+    .poll(async () => {
+      while ((await consumer.info()).num_pending > waitingCount) jobs.push(await consumer.next());
+      return jobs.map(({ seq }) => String(seq));
+    })
+    .toEqual(expect.arrayContaining(Object.keys(unacked)));
   for (const job of jobs) {
     expect(job.seq).toBeLessThanOrEqual(deliveredSeq);
     if (job.seq in unacked) {
