@@ -1,7 +1,7 @@
 /** Restores the streams and buckets that a release has left on a NATS server. See test/golden/README.md. */
 import { readFileSync } from "node:fs";
 import process from "node:process";
-import type { ConsumerConfig, JetStreamManager, StreamConfig } from "@nats-io/jetstream";
+import type { ConsumerConfig, JetStreamManager, JsMsg, StreamConfig } from "@nats-io/jetstream";
 import { headers as makeHeaders } from "@nats-io/transport-node";
 import { expect } from "vitest";
 import { storedPath } from "../../support/stored/files.ts";
@@ -111,7 +111,7 @@ async function addConsumer(
 async function restorePosition(manager: JetStreamManager, stream: string, stored: StoredConsumer) {
   const { config, deliveredSeq, unacked, waitingCount } = stored;
   const consumer = await manager.jetstream().consumers.get(stream, config.durable_name);
-  const jobs = [];
+  const jobs: JsMsg[] = [];
   // The server counts a consumer's messages some time after it has stored them.
   await expect
     .poll(async () => {
