@@ -14,7 +14,7 @@ import { fnv1a } from "./hash.ts";
 import { encodeUtf8 } from "./utf8.ts";
 
 /**
- * The longest name of an entry. A server closes the connection at a protocol line of more than
+ * The longest name of an entry, without `siteSuffix`. A server closes the connection at a protocol line of more than
  * 4,096 bytes, and that line also contains the bucket and the reply subject.
  */
 export const entryNameLengthMax = 3_000;
@@ -22,6 +22,9 @@ export const entryNameLengthMax = 3_000;
 /** The name of the bucket's stream becomes a file name, so it must stay well below 255 bytes. */
 const readableLengthMax = 128;
 const emptyToken = "=";
+
+/** Follows the token of a key in the name of a record. No token ends with it, because `=` becomes `=3D`. */
+export const siteSuffix = "=site";
 
 export function bucketNameOf(stream: string): string {
   const readable = stream.replace(/[^-\w]/g, "_").slice(0, readableLengthMax);

@@ -28,7 +28,9 @@ function startSync() {
     replaced: vi.fn(),
   };
   new ServerSync({ topics, delete: () => {} }, host, { put: () => {} }).start();
-  return { watcher: server.watch.mock.calls[0][1], writes, close, host };
+  const watcherOf = (owner) => server.watch.mock.calls.find((call) => call[2] === owner)[1];
+  watcherOf("site").caughtUp(true);
+  return { watcher: watcherOf("program"), writes, close, host };
 }
 
 test("a server that refuses to deliver its values is not written to until it does", () => {

@@ -60,7 +60,7 @@ describe.each(Object.keys(timers))("with %s", (kind) => {
     expect([targets.get("B"), targets.get("C")]).toEqual([undefined, undefined]);
   });
 
-  test("ownOnly ends an override after a restart, and leaves another program's value", async () => {
+  test("withdraw ends an override after a restart, and leaves another program's value", async () => {
     const Target = new Neuron("Target", "dev.test", jsonCodec(), { keep: true, durable: true });
     await office.transmit(Target, 20);
     const first = await network.join({ name: "scheduler" });
@@ -69,7 +69,7 @@ describe.each(Object.keys(timers))("with %s", (kind) => {
     const scheduler = await network.join({ name: "scheduler" });
     const target = cellar.state(Target);
     await network.settle();
-    const withdraw = () => scheduler.withdraw(Target, undefined, { ownOnly: true });
+    const withdraw = () => scheduler.withdraw(Target);
     expect([target.get(), withdraw(), withdraw()]).toEqual([4, true, false]);
     await network.settle();
     expect(target.get()).toBe(20);

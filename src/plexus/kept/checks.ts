@@ -33,12 +33,15 @@ interface WithdrawOptions {
   readonly ownOnly?: boolean | undefined;
 }
 
-/** Reads the options of `withdraw`. @throws {UsageError} */
-export function isOwnOnly(options: WithdrawOptions | number | string | null | undefined): boolean {
+/** Reads the options of `withdraw`. Undefined if the caller has not chosen. @throws {UsageError} */
+export function isOwnOnly(
+  options: WithdrawOptions | number | string | null | undefined,
+): boolean | undefined {
   // As a callback of `forEach`, `withdraw` also gets an index or a key.
-  if (options === null || typeof options === "number" || typeof options === "string") return false;
+  if (options === null || typeof options === "number" || typeof options === "string")
+    return undefined;
   checkOptions("withdraw", options, { ownOnly: "a boolean" });
-  return options?.ownOnly === true;
+  return options?.ownOnly;
 }
 
 /** @throws {UsageError} */

@@ -4,8 +4,7 @@
  * A stream stores values, but not withdrawals. After an outage it therefore delivers values that have
  * been withdrawn meanwhile. A running sender corrects that itself, but one that has ended cannot.
  *
- * Any later marker counts, even another program's. A record that has returned after an override
- * stands for the override's marker.
+ * Any later marker counts, even another program's. A program's marker spares the site's setting.
  */
 import type { Marker } from "../../core/server-store.ts";
 import type { PlexusId } from "../../protocol/kept/control-messages.ts";

@@ -25,8 +25,7 @@ export class OutdatedRecords {
   note(key: string, entry: ServerEntry | undefined): void {
     if (entry?.writer === undefined) return;
     this.#origins.note(entry);
-    // A record that returns after an override keeps its version. Only its entry gets a higher one.
-    evictOldest(this.#versions.set(key, entry.impulse?.version ?? entry.version), versionsMax);
+    evictOldest(this.#versions.set(key, entry.version), versionsMax);
   }
 
   /** Each server withdraws its copy of a deleted record, but one that is killed or paused cannot. */

@@ -140,6 +140,7 @@ export class ServerValues {
         this.#owner.withdrawn?.(key);
         this.outdated.deleted(key, marker);
       },
+      overridden: (key, entry) => this.outdated.note(key, entry),
       markerAdded: (key, marker) => this.markers.add(key, marker),
       deleted: (key, isWithdrawal) => {
         const supersedes = isUpToDate && isWithdrawal;
@@ -157,7 +158,7 @@ export class ServerValues {
     return watch;
   }
 
-  /** After an outage, a watch delivers only the last entry: the record that has returned, without the marker before it. */
+  /** A watch delivers a record that is older than the stored value when that override has ended. */
   #dropEndedOverride(key: string, record: Impulse): void {
     const override = this.byKey.get(key);
     const version = override && versionOf(override.impulse);

@@ -121,7 +121,7 @@ test("a restarted program leaves the newer values of another on the server, and 
 
 async function withdrawByScript(server, neuron, key) {
   const script = await program(server);
-  script.withdraw(neuron, key);
+  script.withdraw(neuron, key, { ownOnly: false });
   await script.close(patiently);
 }
 

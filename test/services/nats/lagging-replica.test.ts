@@ -100,7 +100,7 @@ test("a copy that arrives after the deletion does not bring the setting back", a
   for (const values of [handled, ...fresh]) expect(values).toEqual([1, 9, 20]);
 });
 
-test("a replica's copy stays when the writer's own plexus withdraws its override", async () => {
+test("no copy stays when the writer's own plexus replaces the setting and withdraws that", async () => {
   const { prompt, lagging, states } = await startSite();
   await prompt.set("A", 1);
   await expect.poll(() => states[0].all("A")).toHaveLength(2);
@@ -108,9 +108,9 @@ test("a replica's copy stays when the writer's own plexus withdraws its override
   prompt.plexus.withdraw(Target, "A");
   await sent;
   await prompt.set("B", 0);
-  await expectAll(states, { A: 1, B: 0 });
+  await expectAll(states, { B: 0 });
   await prompt.plexus.close();
-  await expectAll([states[0], lagging.plexus.state(Target)], { A: 1, B: 0 });
+  await expectAll([states[0], lagging.plexus.state(Target)], { B: 0 });
 });
 
 test("a deleted setting returns from a backup after NATS has lost its data", async () => {

@@ -1,8 +1,8 @@
-/** What a program reports while NATS fails, and the remedy that it names. */
-import { readFileSync, rmSync } from "node:fs";
+/** What a program reports while NATS fails, and what it repairs. */
+import { rmSync } from "node:fs";
 import { expect, test } from "vitest";
 import { countNeuron, sendCounts } from "../../../src/testing/ganglion/fixtures.ts";
-import { join } from "./brewery.ts";
+import { join, manage } from "./brewery.ts";
 import { begin, startServer } from "./server.ts";
 import { expectAll, startReplica, startStream, Target } from "./settings-site.ts";
 
@@ -45,7 +45,7 @@ test("messages that the stream has not confirmed for a second count as queued", 
   expect(depths()).toEqual([0, 0, 0]);
 });
 
-test("the manual's recipe saves the settings again after NATS has lost its data", async () => {
+test("running servers write the settings back after NATS has lost its data", async () => {
   const { nats, url } = await startStream();
   const [one, two] = [await startReplica(url), await startReplica(url)];
   await Promise.all([one.set("A", 4), one.set("B", 12)]);
@@ -54,11 +54,9 @@ test("the manual's recipe saves the settings again after NATS has lost its data"
   await nats.stop("SIGKILL");
   rmSync(nats.path("store"), { recursive: true });
   await nats.restart();
-  await expect.poll(() => two.incidents.join()).toMatch(/bucket.*save them again/);
-  const manual = readFileSync("docs/nats.md", "utf8");
-  const [, recipe] = /^### A lost bucket$.*?^```\w+\n(.*?)^```/ms.exec(manual)!;
-  const AsyncFunction = (async () => {}).constructor as FunctionConstructor;
-  await new AsyncFunction("client", "SetPoint", recipe)(two.page, Target);
+  await expect.poll(() => two.incidents.join()).toMatch(/bucket.*write their settings back/);
+  const { streams } = await manage(nats.address);
+  await expect.poll(async () => (await streams.info("KV_plexo_SITE")).state.messages).toBe(2);
 
   await Promise.all([one.plexus.close(), two.plexus.close()]);
   await expectAll([(await startReplica(url)).page.state(Target)], { A: 4, B: 12 });

@@ -19,17 +19,15 @@ test("another replica can delete a setting, and a deploy leaves the others fresh
   expect([...one.incidents, ...two.incidents]).toEqual([]);
 });
 
-test("a server's plexus.transmit causes one incident, and its values stay its own", async () => {
+test("a server's plexus.transmit saves settings, which outlast that server", async () => {
   const { url } = await startStream();
   const [one, two] = [await startReplica(url), await startReplica(url)];
   for (const tank of ["A", "B"]) await one.plexus.transmit(one.type, { tank, degrees: 12 });
   await expectAll([two.page.state(Target)], { A: 12, B: 12 });
-  expect(one.incidents).toEqual([expect.stringContaining("use transmit of the ClientServer")]);
-  expect(two.incidents).toEqual([]);
+  expect([...one.incidents, ...two.incidents]).toEqual([]);
 
   await one.plexus.close();
-  const stale = [12, expect.any(String)];
-  await expectAll([two.page.state(Target)], { A: stale, B: stale });
+  await expectAll([two.page.state(Target)], { A: 12, B: 12 });
 });
 
 test("a deletion that leaves a program's own value causes an incident", async () => {

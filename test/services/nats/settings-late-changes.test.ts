@@ -39,15 +39,15 @@ async function startSite() {
     return { isRecord: writer !== undefined, degrees };
   }
 
-  async function expectEntry(degrees: number | "deleted", isRecord = true) {
-    await expect.poll(readEntry).toEqual({ isRecord, degrees });
+  async function expectEntry(degrees: number | "deleted") {
+    await expect.poll(readEntry).toEqual({ isRecord: true, degrees });
   }
 
   return { url, state, openLink, expectEntry };
 }
 
 test.each(["reconnects", "restarts with its file"])(
-  "a save outlasts an older deletion that another server writes again, if its server %s",
+  "a save outlasts an override and a server that knows only an older deletion, if its server %s",
   async (how) => {
     const { url, state, openLink, expectEntry } = await startSite();
     const [writerLink, otherLink] = [await openLink(), await openLink()];
@@ -65,10 +65,10 @@ test.each(["reconnects", "restarts with its file"])(
     await expectAll([state, writer.page.state(Target)], { A: 4 });
     if (how === "reconnects") writerLink.cut();
     else await writer.plexus.close();
-    scheduler.withdraw(Target, "A", { ownOnly: true });
+    scheduler.withdraw(Target, "A");
     await scheduler.flush();
     otherLink.restore();
-    await expectEntry("deleted");
+    await expectAll([other.page.state(Target)], { A: 21 });
 
     if (how === "reconnects") writerLink.restore();
     else await startReplica(url, { store });
@@ -85,7 +85,7 @@ test.each(["save", "save after a deletion"])(
     const replica = await startReplica(url);
     const { plexus: scheduler } = await startProgram(link.url, { store: makeFolder()("store") });
     await scheduler.transmit(Target, { tank: "A", degrees: 3 });
-    await expectEntry(3, false);
+    await scheduler.flush();
 
     // With a file, `transmit` does not wait for the bucket.
     const release = link.relay.hold();
@@ -119,7 +119,7 @@ test("a state that misses the marker of an override shows the returned setting",
 
   link.cut();
   const { plexus: next } = await startProgram(url, { store });
-  next.withdraw(Target, "A", { ownOnly: true });
+  next.withdraw(Target, "A");
   await next.flush();
   await expectEntry(21);
   link.restore();
@@ -143,9 +143,8 @@ test.each(["save", "deletion"])(
     if (change === "save") await replica.clientServer.transmit(Target, { tank: "A", degrees: 21 });
     else await replica.clientServer.withdraw(Target, "A");
     await scheduler.transmit(Target, { tank: "A", degrees: 4 });
-    scheduler.withdraw(Target, "A", { ownOnly: true });
+    scheduler.withdraw(Target, "A");
     await scheduler.flush();
-    // The other server restores the entry that the first one has read last.
     await expectEntry(20);
 
     link.restore();

@@ -2,12 +2,12 @@
  * Removes old delete markers, which would otherwise accumulate when keys never repeat.
  *
  * A topic keeps its newest markers, and all recent ones, so that slow watchers still see them. It
- * always keeps the marker of the empty key, which hides the last message in the stream. A purge
- * record takes the place of the other markers.
+ * always keeps the marker of the empty key, which hides the last message in the stream, and a marker of the
+ * site while the key's other entry has a value. A purge record takes the place of the other markers.
  */
 
 import { systemClock } from "../../../io/clock.ts";
-import { tokenOf } from "../../../protocol/nats-bucket.ts";
+import { siteSuffix, tokenOf } from "../../../protocol/nats-bucket.ts";
 import { StoreError } from "../../../util/errors.ts";
 import { isServerError, wrongLastSequence } from "../server-errors.ts";
 import { type Bucket, isRefusal, type OpenBucket } from "./bucket.ts";
@@ -99,7 +99,9 @@ export class MarkerSweeper {
     await open.manager.jetstream().publish(this.#bucket.publishSubjectOf(recordName), record, {
       expect: { lastSubjectSequence: before?.seq ?? 0 },
     });
-    const dead = covered.filter((entry) => !isLive(entry) && entry.token !== tokenOf(""));
+    const needed = new Set([tokenOf(""), tokenOf("") + siteSuffix]);
+    for (const { token } of entries.filter(isLive)) needed.add(token + siteSuffix);
+    const dead = covered.filter((entry) => !isLive(entry) && !needed.has(entry.token));
     for (let at = 0; at < dead.length && epoch === this.#epoch; at += purgesMax) {
       await Promise.all(
         dead.slice(at, at + purgesMax).map((each) => this.#purge(open, prefix, each)),

@@ -1,28 +1,30 @@
 /**
- * Passes the stored values of one topic to a watcher, and then each change.
+ * Passes the values that one owner has stored for a topic to a watcher, and then each change.
  *
  * After a reconnect or any other interruption, the watch reads the whole topic again and passes on
  * the differences. So it also notices a deletion whose marker is gone, and a recreated bucket.
  */
 
 import type { Impulse } from "../../../core/impulse.ts";
-import type { Marker, StoreWatch, StoreWatcher } from "../../../core/server-store.ts";
+import type { Marker, Owner, StoreWatch, StoreWatcher } from "../../../core/server-store.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
-import { textOfToken } from "../../../protocol/nats-bucket.ts";
+import { siteSuffix, textOfToken } from "../../../protocol/nats-bucket.ts";
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import { PeerError, StoreError } from "../../../util/errors.ts";
 import { classifyError } from "../server-errors.ts";
 import { type Bucket, isRefusal, refusalMs, retryDelays } from "./bucket.ts";
 import {
+  concernsSite,
   entryOf,
   impulseOf,
   isMarker,
   isWithdrawalMarker,
-  markerOf,
   type StoredMessage,
+  siteEntryOf,
 } from "./entry.ts";
+import { OldRecords } from "./old-records.ts";
 import { PurgeRecord, purgeRecordToken } from "./purge-record.ts";
 import type { ReaderUser, SharedReaders } from "./shared-readers.ts";
 import { type StoredValue, StreamFallback } from "./stream-fallback.ts";
@@ -31,6 +33,7 @@ export interface WatchParts {
   readonly bucket: Bucket;
   readonly readers: SharedReaders;
   readonly topic: string;
+  readonly owner: Owner;
   readonly watcher: StoreWatcher;
   /** Fetches the topic's last message from the stream. Rejects if the server does not reply. */
   readonly lastInStream: () => Promise<StoredMessage | undefined>;
@@ -60,6 +63,7 @@ export class BucketWatch implements StoreWatch {
   #readUpTo = 0;
   #passedUpTo = 0;
   #reader: ReaderUser | undefined;
+  #oldRecords: OldRecords | undefined;
   #hasRead = false;
   /** True once it is known that this program has to work without the bucket. */
   #isExcluded = false;
@@ -94,6 +98,7 @@ export class BucketWatch implements StoreWatch {
     if (!bucket.isUsable) return;
     const snapshot = new Map<string, StoredValue>();
     this.#snapshot = snapshot;
+    this.#oldRecords = new OldRecords(bucket, topic);
     this.#reader = {
       entry: (token, message) => this.#receive(token, message),
       caughtUp: () => void this.#caughtUp(snapshot),
@@ -110,6 +115,7 @@ export class BucketWatch implements StoreWatch {
       watcher.interrupted?.();
     }
     this.#reader = undefined;
+    this.#oldRecords?.stop();
     this.#snapshot = undefined;
     this.#newMarkers.clear();
     this.#readUpTo = 0;
@@ -128,21 +134,41 @@ export class BucketWatch implements StoreWatch {
       this.#dropRevived(message);
       return;
     }
-    const key = textOfToken(token);
+    const isForSite = this.#parts.owner === "site";
+    if (isForSite && !concernsSite(message)) return;
+    const entryOwner = token.endsWith(siteSuffix) ? "site" : "program";
+    const key = textOfToken(entryOwner === "site" ? token.slice(0, -siteSuffix.length) : token);
     if (key === undefined) {
       this.#skip("invalid", "its key is not encoded as plexo does it");
       return;
     }
     const impulse = this.#impulseOf(message);
     if (impulse === undefined) {
-      this.#parts.watcher.skipped?.(key, undefined, new Date(message.storedAtMs));
+      if (entryOwner === this.#parts.owner)
+        this.#parts.watcher.skipped?.(key, undefined, new Date(message.storedAtMs));
       return;
     }
-    const value = { impulse, storedAtMs: message.storedAtMs, entry: entryOf(message, impulse) };
-    const isDeleted = isMarker(message.headers);
-    this.#fallback.entryRead(key, value, isDeleted);
-    if (isWithdrawalMarker(message.headers))
-      this.#parts.watcher.withdrawn?.(key, new Date(message.storedAtMs), value.entry);
+    const entry = (isForSite ? siteEntryOf : entryOf)(message, impulse);
+    if (entry === undefined) return;
+    const value = { impulse, storedAtMs: message.storedAtMs, entry };
+    if (isForSite) {
+      if (this.#oldRecords?.accepts(key, message, entry)) this.#take(key, value, message);
+      return;
+    }
+    this.#fallback.entryRead(entryOwner, key, value, entry.impulse === undefined);
+    if (entryOwner === "site") return;
+    if (entry.writer === undefined) this.#take(key, value, message);
+    // A record of an earlier release has replaced the program's value.
+    else if (this.#snapshot !== undefined) this.#snapshot.delete(key);
+    else if (this.#known.has(key)) this.#passDeletion(key);
+  }
+
+  #take(key: string, value: StoredValue, message: StoredMessage): void {
+    const { impulse, entry, storedAtMs } = value;
+    const isDeleted = entry?.impulse === undefined;
+    const hasExpired = isMarker(message.headers) && !isWithdrawalMarker(message.headers);
+    const isWithdrawal = isDeleted && !hasExpired;
+    if (isWithdrawal) this.#parts.watcher.withdrawn?.(key, new Date(storedAtMs), entry);
     const keys = this.#snapshot ?? this.#known;
     if (!isDeleted && keys.size >= keysMax && !keys.has(key)) {
       this.#skip("too many", `a state holds at most ${keysMax} keys`);
@@ -155,7 +181,8 @@ export class BucketWatch implements StoreWatch {
       this.#snapshot.delete(key);
       if (!isDeleted) this.#snapshot.set(key, value);
     }
-    this.#noteMarker(key, markerOf(message, value.entry), message.sequence);
+    const marker = isWithdrawal ? { storedAtMs: Math.floor(storedAtMs) } : undefined;
+    this.#noteMarker(key, marker, message.sequence);
   }
 
   #noteMarker(key: string, marker: Marker | undefined, sequence: number): void {
@@ -195,6 +222,7 @@ export class BucketWatch implements StoreWatch {
   async #caughtUp(snapshot: Map<string, StoredValue>): Promise<void> {
     const last = await this.#lastInStream();
     if (snapshot !== this.#snapshot) return;
+    const hadRead = this.#hasRead;
     this.#snapshot = undefined;
     this.#hasRead = true;
     this.problem = undefined;
@@ -212,6 +240,7 @@ export class BucketWatch implements StoreWatch {
     const isSameBucket = createdMs === this.#bucketCreatedMs;
     this.#bucketCreatedMs = createdMs;
     this.#passedUpTo = this.#readUpTo;
+    if (this.#parts.watcher.migrates) this.#oldRecords?.migrate();
     // The watcher may close this watch at any call.
     for (const key of [...this.#known.keys()]) {
       const isGone = !snapshot.has(key) && !(key === "" && mayBeInStream);
@@ -222,12 +251,13 @@ export class BucketWatch implements StoreWatch {
     }
     for (const [key, marker] of this.#newMarkers) this.#parts.watcher.markerAdded?.(key, marker);
     this.#newMarkers.clear();
+    if (reader === this.#reader && hadRead && !isSameBucket) this.#parts.watcher.lost?.();
     if (reader === this.#reader) this.#parts.watcher.caughtUp?.(true);
     this.#settleReady(true);
   }
 
   async #lastInStream(): Promise<StoredValue | "unknown" | undefined> {
-    if (!this.#fallback.isPossible) return undefined;
+    if (!this.#fallback.isPossible || this.#parts.owner === "site") return undefined;
     try {
       const message = await this.#parts.lastInStream();
       if (message === undefined) return undefined;
@@ -308,11 +338,7 @@ export class BucketWatch implements StoreWatch {
   }
 }
 
-/**
- * Identifies an entry. Sequence numbers do not, because they restart in a recreated bucket.
- * A record that returns after an override keeps its id, and only its entry gets a higher version.
- */
-function versionOf({ impulse: { label }, storedAtMs, entry }: StoredValue): string {
-  const id = label ? `${label.originHigh} ${label.originLow} ${label.sequence}` : `${storedAtMs}`;
-  return entry?.writer === undefined ? id : `${id} ${entry.version}`;
+/** Identifies an entry. Sequence numbers do not, because they restart in a recreated bucket. */
+function versionOf({ impulse: { label }, storedAtMs }: StoredValue): string {
+  return label ? `${label.originHigh} ${label.originLow} ${label.sequence}` : `${storedAtMs}`;
 }

@@ -68,7 +68,7 @@ export class Checker {
   }
 
   #expectationOf(key: string): Expectation {
-    return expectationOf(this.#history, key, this.#site.plan.hasFiles);
+    return expectationOf(this.#history, key);
   }
 
   #judge(key: string, running: readonly View[], started: readonly View[]): WrongKey[] {
@@ -77,14 +77,10 @@ export class Checker {
     const ofFirstState = shownBy(running[0], key);
     const { allowed } = expectation;
     const right = allowed.includes(ofFirstState) ? ofFirstState : allowed[0];
-    const isLost = right === "none" && expectation.limits.includes("lost setting");
     const silent = silentValueOf(this.#history, key);
     const wrong = views.filter((view) => {
       const isSilent = view.name === "state of a running plexus" && shownBy(view, key) === silent;
       if (isSilent && silent === `${right} (silent)`) return false;
-      // A running state keeps the stale value of a publisher that is gone for good. That includes a replica's.
-      const mayKeep = running.includes(view) || view.name.includes("client");
-      if (isLost && mayKeep && `${view.shown[key]}`.startsWith(`${allowed[0]} (`)) return false;
       if (!view.isHandler || typeof right === "number") return shownBy(view, key) !== right;
       // Without a fresh value, a running handler keeps its last one, and a new handler gets none.
       if (running.includes(view)) return false;

@@ -18,7 +18,7 @@ serveCalls({
   ready: () => state.ready,
   override: (tank, value) => plexus.transmit(Setting, { tank, value }),
   async withdraw(tank) {
-    plexus.withdraw(Setting, tank, { ownOnly: true });
+    plexus.withdraw(Setting, tank);
     await plexus.flush();
   },
 });
