@@ -13,7 +13,7 @@ printIncidents(plexus);
 
 // After a restart the plexus has already restored the value, and serves it to subscribers.
 const setPoint = plexus.state(SetPoint);
-if (setPoint.get() === undefined) {
+if (setPoint.entry() === undefined) {
   await plexus.transmit(SetPoint, { celsius: randomInt(80, 140) / 10 });
 }
 setPoint.close();

@@ -27,7 +27,7 @@ export async function followTanks(
   }
   const state = connect(url, { token }).state(Temperature, { keys });
   state.on("change", ({ key }) => {
-    const value = state.get(key);
+    const value = state.entry(key)?.value;
     if (value !== undefined) receive(value);
   });
   await state.ready;

@@ -26,6 +26,6 @@ test("classes that extend a plexus or CustomGanglion may have members with usual
   await plexus.transmit(Door, "open");
   const door = plexus.state(Door);
   await door.ready;
-  expect([got, door.get(), sent.length > 0]).toEqual([["open"], "open", true]);
+  expect([got, door.entry()?.value, sent.length > 0]).toEqual([["open"], "open", true]);
   await plexus.close();
 });

@@ -49,15 +49,15 @@ describe.each(Object.keys(timers))("with %s", (kind) => {
     for (const plexus of [replica, cooler, unnamed]) await plexus.close();
 
     await using otherNetwork = new TestNetwork();
-    expect((await otherNetwork.join({ name: "cooler" })).state(Target).get("A")).toBeUndefined();
+    expect((await otherNetwork.join({ name: "cooler" })).state(Target).entry("A")).toBeUndefined();
     const targets = (await network.join()).state(Target);
     await network.settle();
-    expect(targets.get("A")).toBeUndefined();
+    expect(targets.entry("A")).toBeUndefined();
 
     await network.join({ name: "cooler" });
     await network.settle();
     expect(targets.entry("A")).toMatchObject({ value: { celsius: 7 }, isStale: false });
-    expect([targets.get("B"), targets.get("C")]).toEqual([undefined, undefined]);
+    expect([targets.entry("B")?.value, targets.entry("C")?.value]).toEqual([undefined, undefined]);
   });
 
   test("withdraw ends an override after a restart, and leaves another program's value", async () => {
@@ -70,9 +70,9 @@ describe.each(Object.keys(timers))("with %s", (kind) => {
     const target = cellar.state(Target);
     await network.settle();
     const withdraw = () => scheduler.withdraw(Target);
-    expect([target.get(), withdraw(), withdraw()]).toEqual([4, true, false]);
+    expect([target.entry()?.value, withdraw(), withdraw()]).toEqual([4, true, false]);
     await network.settle();
-    expect(target.get()).toBe(20);
+    expect(target.entry()?.value).toBe(20);
   });
 
   test("a restart restores the last write of the programs that share a name", async () => {
@@ -84,7 +84,7 @@ describe.each(Object.keys(timers))("with %s", (kind) => {
     for (const plexus of [first, second]) await plexus.close();
 
     const restarted = await join();
-    expect(restarted.state(Target).get("A")).toMatchObject({ celsius: 2 });
+    expect(restarted.state(Target).entry("A")?.value).toMatchObject({ celsius: 2 });
     restarted.withdraw(Target, "A");
     await restarted.close();
     expect((await join()).state(Target).entry("A")).toBeUndefined();

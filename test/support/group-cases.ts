@@ -176,7 +176,7 @@ function testStates(start: StartBroker): void {
       expect(
         members.map((member) => member.statsOf(Mode).received >= 40 || member === sender),
       ).toEqual([true, true]);
-      expect(states.map((state) => state.get())).toEqual([39, 39]);
+      expect(states.map((state) => state.entry()?.value)).toEqual([39, 39]);
       expect(sorted(...shares)).toEqual(numbers(40));
     },
   );

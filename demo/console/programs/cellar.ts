@@ -40,7 +40,7 @@ every(1000, async (seconds) => {
 });
 
 function warming(tank: keyof typeof celsius): number {
-  const gap = (setPoints.get(tank)?.celsius ?? celsius[tank]) - celsius[tank];
+  const gap = (setPoints.fresh(tank)?.celsius ?? celsius[tank]) - celsius[tank];
   if (tank !== "A") return gap * 0.1;
   if (!isCooling) return (roomCelsius - celsius.A) * 0.03;
   // Tank A has an on/off valve, so it swings around its set-point.

@@ -8,7 +8,7 @@ const plexus = await join("cooling", { store: fileStore(process.argv[3] ?? "cool
 const defaults = { A: 11.4, B: 18, C: 15, D: 6 };
 // The console publishes set-points too.
 const setPoints = plexus.state(SetPoint);
-const setPointOf = (tank: Tank): number => setPoints.get(tank)?.celsius ?? defaults[tank];
+const setPointOf = (tank: Tank): number => setPoints.entry(tank)?.value.celsius ?? defaults[tank];
 const ramps = new Map<Tank, { to: number; secondsLeft: number }>();
 
 for (const tank of tanks) await plexus.transmit(SetPoint, { tank, celsius: setPointOf(tank) });

@@ -16,7 +16,7 @@ const setPoints = plexus.state(SetPoint);
 let celsius = 18;
 
 every(500, async (seconds) => {
-  celsius += ((setPoints.get("B")?.celsius ?? celsius) - celsius) * 0.05;
+  celsius += ((setPoints.fresh("B")?.celsius ?? celsius) - celsius) * 0.05;
   const swirl = 0.5 * Math.sin(seconds / 1.5);
   await plexus.transmit(Temperature, { tank: "B", celsius: measured(celsius + swirl, 2) });
 });

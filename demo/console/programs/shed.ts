@@ -7,7 +7,7 @@ const setPoints = plexus.state(SetPoint);
 let celsius = 7.3;
 
 every(1000, async (seconds) => {
-  celsius += ((setPoints.get("D")?.celsius ?? celsius) - celsius) * 0.1;
+  celsius += ((setPoints.fresh("D")?.celsius ?? celsius) - celsius) * 0.1;
   await plexus.transmit(Temperature, { tank: "D", celsius: measured(celsius, 2) });
   await plexus.transmit(Humidity, {
     tank: "D",

@@ -54,12 +54,14 @@ test("a newcomer has all values, and sees what becomes of them", async () => {
   const states = panels.map(({ plexus }) => plexus.state(Door));
   for (const doors of states) {
     expect(await doors.ready).toEqual({ isComplete: false, missingCount: 0 });
-    expect([doors.size, doors.get("front")]).toEqual([501, front]);
+    expect([doors.size, doors.entry("front")?.value]).toEqual([501, front]);
   }
   await hall.transmit(Door, back);
   hall.withdraw(Door, "front");
   for (const doors of states) {
-    await expect.poll(() => [doors.get("front"), doors.get("back")]).toEqual([undefined, back]);
+    await expect
+      .poll(() => [doors.entry("front")?.value, doors.entry("back")?.value])
+      .toEqual([undefined, back]);
   }
   await hall.close();
   for (const doors of states) expect(doors.entry("back")?.isStale).toBe(true);

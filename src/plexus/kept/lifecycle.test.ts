@@ -134,7 +134,7 @@ test("a key that is no text, and options that are none, are refused", async () =
   const doors = plexus.state(Door);
   const calls = [
     () => plexus.withdraw(Door, 0),
-    () => doors.get(0),
+    () => doors.fresh(0),
     () => doors.entry(0),
     () => doors.all(0),
   ];
@@ -172,7 +172,7 @@ test.each([false, true])("a state has what comes while its code is loaded (%j)",
   const Plain = new Neuron("Door", home, jsonCodec());
   await ganglion.transmit(Plain, { name: "front" });
   await state.ready;
-  expect(state.get("front")).toEqual({ name: "front" });
+  expect(state.entry("front")?.value).toEqual({ name: "front" });
   await hall.close();
 });
 
@@ -195,11 +195,15 @@ test("a key has to be given exactly if there are keys", async () => {
   expect(hall.withdraw(Mode)).toBe(false);
   const [doors, mode] = [hall.state(Door), hall.state(Mode)];
   await doors.ready;
-  for (const call of ["get", "entry", "all"]) {
+  for (const call of ["fresh", "entry", "all"]) {
     expect(() => doors[call]()).toThrow(new RegExp(`^${call} needs a key`));
     expect(() => mode[call]("front")).toThrow(/has one value and no keys/);
   }
-  expect([doors.get("0"), mode.get(), mode.all()]).toEqual([{ name: "0" }, undefined, []]);
+  expect([doors.entry("0")?.value, mode.entry()?.value, mode.all()]).toEqual([
+    { name: "0" },
+    undefined,
+    [],
+  ]);
   expect(hall.withdraw(Door, "0")).toBe(true);
   await hall.close();
 });

@@ -17,9 +17,9 @@ test("after await transmit, each new state has the value and has reported it onc
     const changes = [];
     doors.on("change", ({ key, value }) => key === name && changes.push(value.isOpen));
     await hall.transmit(Door, { name, isOpen: true });
-    expect([changes, doors.get(name).isOpen]).toEqual([[true], true]);
+    expect([changes, doors.entry(name).value.isOpen]).toEqual([[true], true]);
     await hall.transmit(Door, { name, isOpen: false });
-    expect([changes, doors.get(name).isOpen]).toEqual([[true, false], false]);
+    expect([changes, doors.entry(name).value.isOpen]).toEqual([[true, false], false]);
     await doors.ready;
     expect(changes).toEqual([true, false]);
   }
@@ -34,7 +34,7 @@ test("a state has the earlier values of its plexus at once", async () => {
   hall.withdraw(Door, "back");
   const read = () => [[...doors.entries()], doors.all("front"), doors.all("back"), doors.size];
   const early = read();
-  expect(doors.get("front")).toEqual(front);
+  expect(doors.entry("front")?.value).toEqual(front);
   await doors.ready;
   expect(early).toEqual(read());
 });
@@ -43,7 +43,7 @@ test("a kept value does not change when its sender reuses the Buffer", async () 
   const [hall, bytes] = [openPlexus(), Buffer.from(JSON.stringify(front))];
   await hall.transmitRaw(Door, bytes);
   bytes.fill(0);
-  expect(hall.state(Door).get("front")).toEqual(front);
+  expect(hall.state(Door).entry("front")?.value).toEqual(front);
 });
 
 test("a loop over a new state gets an earlier value once", async () => {
@@ -79,7 +79,7 @@ test("a codec that decodes in place does not change the value that its plexus ke
   for (let round = 0; round < 2; round++) {
     using state = hall.state(Word);
     await state.ready;
-    expect(state.get()).toBe("open");
+    expect(state.entry()?.value).toBe("open");
   }
 });
 
@@ -101,7 +101,7 @@ test("a new state reports that a value which it has shown is withdrawn", async (
   const doors = hall.state(Door);
   const changes = [];
   doors.on("change", ({ key, isWithdrawn }) => changes.push([key, isWithdrawn]));
-  expect(doors.get("front")).toEqual(front);
+  expect(doors.entry("front")?.value).toEqual(front);
   hall.withdraw(Door, "front");
   await doors.ready;
   expect(changes).toEqual([["front", true]]);

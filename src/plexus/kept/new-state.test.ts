@@ -28,7 +28,7 @@ test("fresh returns a value only while it is fresh", async () => {
   const changed = new Promise((resolve) => policies.on("change", resolve));
   office.markStale(Policy, "oslo");
   await changed;
-  expect([policies.fresh("oslo"), policies.get("oslo")]).toEqual([undefined, oslo]);
+  expect([policies.fresh("oslo"), policies.entry("oslo")?.value]).toEqual([undefined, oslo]);
 });
 
 test("a new state has the values that its plexus holds, by its own time limit", async () => {
@@ -61,7 +61,7 @@ test("the listeners of a new state get each value once, and not during the call"
   shown.subscribe(() => {});
   expect(shown.getSnapshot()).toBe(first);
   await listened.ready;
-  expect([seen, first.get("oslo")]).toEqual([["oslo"], oslo]);
+  expect([seen, first.entry("oslo")?.value]).toEqual([["oslo"], oslo]);
 });
 
 test("only leaked states cause an incident", async () => {

@@ -56,9 +56,9 @@ export const keptCases: readonly GanglionCase[] = [
       assert.equal((await doors.ready).missingCount, 0);
       assert.deepEqual(valuesOf(doors), ["back:open", "front:shut"]);
       await hall.transmit(Door, "cellar:open");
-      await untilChanged(doors, () => doors.get("cellar") === "cellar:open");
+      await untilChanged(doors, () => doors.entry("cellar")?.value === "cellar:open");
       assert.equal(hall.withdraw(Door, "back"), true);
-      await untilChanged(doors, () => doors.get("back") === undefined);
+      await untilChanged(doors, () => doors.entry("back") === undefined);
       assert.deepEqual(valuesOf(doors), ["cellar:open", "front:shut"]);
       doors.close();
     },
@@ -78,7 +78,7 @@ export const keptCases: readonly GanglionCase[] = [
       await doors.ready;
       await subscription.ready;
       await hall.transmit(Door, "front:shut");
-      await untilChanged(doors, () => doors.get("front") === "front:shut");
+      await untilChanged(doors, () => doors.entry("front")?.value === "front:shut");
       await world.settle();
       assert.deepEqual(got, ["front:open", "front:shut"]);
       assert.deepEqual(log, ["front:open", "front:shut"]);
@@ -116,7 +116,7 @@ export const keptCases: readonly GanglionCase[] = [
       assert.equal(doors.entry("front")?.isStale, false);
       await hall.close();
       await untilChanged(doors, () => doors.entry("front")?.isStale === true);
-      assert.equal(doors.get("front"), "front:open");
+      assert.equal(doors.entry("front")?.value, "front:open");
       doors.close();
     },
   },
@@ -147,7 +147,7 @@ export const keptCases: readonly GanglionCase[] = [
       assert.equal((await doors.ready).isComplete, false);
       await world.settle();
       for (let count = 0; count < 20; count++) await hall.transmit(Door, "front:open");
-      await untilChanged(doors, () => doors.get("front") === "front:open");
+      await untilChanged(doors, () => doors.entry("front")?.value === "front:open");
       doors.close();
     },
   },

@@ -36,7 +36,7 @@ test("forwards messages, state and requests within its filters, and ends with it
   await hall.plexus.transmit(Door, "open");
   await expect.poll(() => got).toEqual(["open"]);
   const door = panel.plexus.state(Door);
-  await expect.poll(() => door.get()).toBe("open");
+  await expect.poll(() => door.entry()?.value).toBe("open");
   const Double = new Question(neuronOf("dev.home", "Half"), neuronOf("dev.home", "Whole"));
   await hall.plexus.answer(Double, (half) => 2 * half).ready;
   await expect.poll(() => panel.plexus.ask(Double, 21).catch(String)).toBe(42);

@@ -23,7 +23,10 @@ async function openCellar(file = makeFolder()) {
   const join = async (name: string, options = {}) => {
     const plexus = plexusOf(name, [await openGanglion(via)], options);
     const state = plexus.state(Target);
-    const entryOf = (tank: string) => [state.get(tank)?.degrees, state.entry(tank)?.stale?.reason];
+    const entryOf = (tank: string) => [
+      state.entry(tank)?.value.degrees,
+      state.entry(tank)?.stale?.reason,
+    ];
     const shows = async (degrees?: number, reason?: string, tank = "A") =>
       await expect.poll(() => entryOf(tank)).toEqual([degrees, reason]);
     return { plexus, shows };

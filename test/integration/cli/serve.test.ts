@@ -59,7 +59,7 @@ test("one port has the console, the gateway and WebSocket, and two networks are 
   const programs = [await office.program("office"), await connect(served.socketUrl, served.token)];
   for (const [index, plexus] of programs.entries()) {
     const state = plexus.state(level);
-    await expect.poll(() => state.get()).toBe(7);
+    await expect.poll(() => state.entry()?.value).toBe(7);
     expect(await plexus.ask(Pinging, index)).toBe(index + 1);
   }
   expect(await served.json(`/ask/${ping.name}`, 2)).toBe(3);
@@ -90,7 +90,7 @@ test("the log and the console have what is posted, sent in the page, or publishe
   const served = await startServe([via, "--log", file("log.mcap"), "--max-size", "1GB"]);
   const state = (await program("panel")).state(level);
   const shows = async (value: number) => {
-    await expect.poll(() => state.get()).toBe(value);
+    await expect.poll(() => state.entry()?.value).toBe(value);
     await expect
       .poll(() => served.json(`/state/${level.name}`))
       .toMatchObject({ entries: [{ value, isStale: false }] });
@@ -178,7 +178,7 @@ test("every route but the page's files needs a token, and the second token only 
 
   const tablet = await connect(served.socketUrl, reader.token);
   const state = tablet.state(level);
-  await expect.poll(() => state.get()).toBe(7);
+  await expect.poll(() => state.entry()?.value).toBe(7);
   await expect(tablet.transmit(valve, { percent: 1 })).rejects.toThrow("does not permit");
   await expect(tablet.ask(Pinging, 1)).rejects.toThrow("does not permit");
   await expect(connect(served.socketUrl, stranger.token)).rejects.toThrow("refused");
@@ -268,7 +268,7 @@ test("an open network gets only the topics of --topic from one with a key", asyn
   await guest.transmit(valve, { percent: 1 });
   await expect.poll(() => brewery.valves).toEqual([{ percent: 1 }]);
   await expect(guest.ask(Pinging, 1, { timeoutMs: 2_000 })).rejects.toThrow(NoAnswerError);
-  expect([state.get(), brewery.pings]).toEqual([undefined, []]);
+  expect([state.entry()?.value, brewery.pings]).toEqual([undefined, []]);
   expect(String(served.command.stderr)).toContain(`carries only ${valve.name};`);
 });
 
@@ -292,7 +292,7 @@ test("a full disk stops only the log, also at the start", { tags: "long" }, asyn
   const sender = await cellar.program("cellar");
   await sender.transmit(level, 1);
   const state = (await office.program("office")).state(level);
-  await expect.poll(() => state.get()).toBe(1);
+  await expect.poll(() => state.entry()?.value).toBe(1);
   const response = await served.request("/health");
   expect(response.status).toBe(503);
   const { parts } = await response.json();

@@ -46,7 +46,7 @@ async function startSite(type: Neuron = Celsius) {
     untilRead: async (sender: Plexus, version: Neuron) => {
       await sender.flush();
       await sender.transmit(version, { tank: "B", value: 0 });
-      await expect.poll(() => ofPlexus.get("B") && ofClient.get("B")).toBeDefined();
+      await expect.poll(() => ofPlexus.entry("B")?.value && ofClient.entry("B")).toBeDefined();
     },
     expectShown: async (shown: string) => {
       const read = async () => ({

@@ -25,7 +25,7 @@ test("a client with a new required field is named, and its field repairs the val
   expect((await served.call("type", { topic }))?.formSchema).toContain("batch");
 
   expect(await post({ tank: "A", target: 6, batch: "ale" })).toMatchObject({ warnings: [] });
-  await expect.poll(() => state.get("A")).toMatchObject({ target: 6 });
+  await expect.poll(() => state.entry("A")?.value).toMatchObject({ target: 6 });
   await expect.poll(warnings).toEqual([]);
   expect(await why()).toEqual([expect.stringMatching(/^(?:ok|note): thermostat (?:gets|follows)/)]);
 });
@@ -45,7 +45,7 @@ test("a field with a fallback is no refusal, and only a setting's followed keys 
   expect(described(Cart) + described(Pin)).not.toContain("alice");
   expect(described(Pin)).not.toContain("panel");
 
-  expect(state.get("A")).toMatchObject({ mode: "auto" });
+  expect(state.entry("A")?.value).toMatchObject({ mode: "auto" });
   expect(await post({ tank: "A", target: 7 })).toMatchObject({ warnings: [] });
   expect(await warnings()).toEqual([]);
 });
@@ -55,11 +55,11 @@ test("a follower admits a value that the store's schema refuses only while it ne
   const display = await follow(served, "display", WithAnyTarget);
   await expect.poll(why).toEqual([expect.stringContaining("display")]);
   expect(await post({ tank: "A", target: [12, 4] })).toMatchObject({ status: 422 });
-  expect(display.state.get("A")).toMatchObject({ target: 12 });
+  expect(display.state.entry("A")?.value).toMatchObject({ target: 12 });
   await display.client.close();
 
   const { state } = await follow(served, "thermostat", WithProfile);
   await expect.poll(warnings).toHaveLength(1);
   expect(await post({ tank: "A", target: [12, 4] })).toMatchObject({ kept: true });
-  await expect.poll(() => state.get("A")).toMatchObject({ target: [12, 4] });
+  await expect.poll(() => state.entry("A")?.value).toMatchObject({ target: [12, 4] });
 });

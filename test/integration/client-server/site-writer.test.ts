@@ -70,7 +70,7 @@ test("a refused call rejects with a public error, and changes nothing", async ()
     await expect(result).rejects.toThrow(text);
     await expect(result).rejects.toThrow(errorClass);
   }
-  expect(plexus.state(Target).get("A")).toEqual(value);
+  expect(plexus.state(Target).entry("A")?.value).toEqual(value);
 });
 
 test("a running handler writes after the clients have left, until its plexus stops sending", async () => {

@@ -310,7 +310,7 @@ test("a durable value from a client's queue does not replace a newer one of anot
   await set(phone, "D", 1, 0);
   await set(phone, "D", 2, 600_000);
   await state.ready;
-  expect(["A", "B", "C", "D"].map((tank) => state.get(tank))).toEqual([
+  expect(["A", "B", "C", "D"].map((tank) => state.entry(tank)?.value)).toEqual([
     valueOf("A", 1),
     valueOf("B", 1),
     valueOf("C", 2),
@@ -328,7 +328,7 @@ test("a state in another process learns the age of a late durable value", async 
   const type = sensor.declare(Meter, { isDurable: true });
   await sensor.publish(type, reading("A", 1));
   await state.ready;
-  await expect.poll(() => state.get("A")).toBeDefined();
+  await expect.poll(() => state.entry("A")).toBeDefined();
   await sensor.publish(type, reading("B", 1), { ageMs: 600_000 });
   await expect.poll(() => state.entry("B")?.ageMs).toBeGreaterThan(590_000);
   await expect.poll(() => state.entry("B")?.isStale).toBe(true);

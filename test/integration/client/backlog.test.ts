@@ -138,7 +138,7 @@ test.each([
   const state = client.state(Temperature);
   state.on("change", () => void seen.push(state.entry("A")?.stale?.reason ?? "fresh"));
   client.react(Temperature, () => {
-    if (seen.push(state.get("A")) === 2 && fate === "ends") client.reconnect();
+    if (seen.push(state.entry("A")?.value) === 2 && fate === "ends") client.reconnect();
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 12);
   });
   client.answer(SetTarget, () => `${seen.push("request")}`);
@@ -204,5 +204,5 @@ test("a state has a durable value when its transmit resolves, even behind a back
   ];
   socket.send(lines.join("\n"));
   await stored;
-  expect(state.get()).toBe(7);
+  expect(state.entry()?.value).toBe(7);
 });

@@ -26,7 +26,7 @@ test("messages and kept values are instances, in a plexus and in a client", asyn
   await sender.client.transmit(Boxes, new Box());
   await expect.poll(() => received).toStrictEqual([[new Box()], [new Box()]]);
   for (const state of [site.plexus.state(Boxes), reader.client.state(Boxes)])
-    await expect.poll(() => state.get("size 2")).toStrictEqual(new Box());
+    await expect.poll(() => state.entry("size 2")?.value).toStrictEqual(new Box());
 });
 
 test("requests and replies are instances", async () => {
@@ -51,7 +51,7 @@ test("a value from a store is an instance", async () => {
   await first.close();
   const second = quietPlexus({ store: fileStore(path) });
   const state = second.state(Boxes);
-  await expect.poll(() => state.get("size 2")).toStrictEqual(new Box());
+  await expect.poll(() => state.entry("size 2")?.value).toStrictEqual(new Box());
   await second.close();
 });
 

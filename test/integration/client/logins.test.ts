@@ -52,7 +52,7 @@ test.each(["asks", "answers"])(
     for (const tank of ["A", "B"]) await site.plexus.transmit(Temperature, { tank, celsius: 9 });
     const state = client.state(Temperature);
     await state.ready;
-    expect(state.get("B")).toBeUndefined();
+    expect(state.entry("B")).toBeUndefined();
     const [requester, responder] = role === "asks" ? [client, site.plexus] : [site.plexus, client];
     const [started, gate] = [makeLatch(), makeLatch()];
     await responder.answer(SetTarget, () => (started.open(), gate.opened.then(() => "set"))).ready;
@@ -64,7 +64,7 @@ test.each(["asks", "answers"])(
     await expect(late).rejects.toMatchObject({ reason: "busy" });
     gate.open();
     expect(await reply).toBe("set");
-    await expect.poll(() => state.get("B")).toBeDefined();
+    await expect.poll(() => state.entry("B")).toBeDefined();
   },
 );
 

@@ -11,7 +11,7 @@ async function watchTank(site: Awaited<ReturnType<typeof serve>>) {
   await state.ready;
   const changes: unknown[] = [];
   state.on("change", ({ value }) => void changes.push(value?.celsius));
-  return { client, state, changes, read: () => state.get("A")?.celsius };
+  return { client, state, changes, read: () => state.entry("A")?.value.celsius };
 }
 
 test.each([1, 1_000])(

@@ -103,7 +103,7 @@ test.each<[string, Line, number | undefined]>([
   expect(tanks.fresh("A")?.celsius).toBe(10);
   await until(() => shown.includes("delayed"));
   expect(reasonsOf(tanks, "A")).toEqual(new Set(["delayed"]));
-  expect([tanks.fresh("A"), tanks.get("A")?.celsius]).toEqual([undefined, 10]);
+  expect([tanks.fresh("A"), tanks.entry("A")?.value.celsius]).toEqual([undefined, 10]);
   expect([tanks.fresh("B")?.celsius, tanks.entry("C")]).toEqual([10, undefined]);
   expect(tanks.entry("A")).toBe(tanks.entry("A"));
   expect(tanks.getSnapshot()).toBe(tanks.getSnapshot());
@@ -162,12 +162,12 @@ test("a new state has the values that its client holds, until its own snapshot",
 
   await send(entry("B", 11));
   await until(() => tanks.fresh("B")?.celsius === 11);
-  expect(all.getSnapshot().get("B")?.celsius).toBe(11);
+  expect(all.getSnapshot().entry("B")?.value.celsius).toBe(11);
   some.close();
   await send(entry("B", 12), entry("A", 13, 1), ready(1));
   await all.ready;
   expect([...all.entries()].map(({ value }) => value)).toEqual([{ tank: "A", celsius: 13 }]);
-  expect(some.get("B")?.celsius).toBe(11);
+  expect(some.entry("B")?.value.celsius).toBe(11);
 });
 
 test("a new state does not list the part of its keys that another state follows", async () => {

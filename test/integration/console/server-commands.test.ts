@@ -129,7 +129,7 @@ test("a kept value gets its key, reaches a late subscriber, and is stale after t
     .toMatchObject({ entries: [{ key: "A" }, { key: "B", content: { json } }] });
 
   const state = (await program("cooler")).state(setPoint);
-  await expect.poll(() => state.get("B")).toEqual({ tank: "B", celsius: 4 });
+  await expect.poll(() => state.entry("B")?.value).toEqual({ tank: "B", celsius: 4 });
   expect(state.entry("B")?.isStale).toBe(false);
   await server.stop();
   await expect.poll(() => state.entry("B")?.isStale).toBe(true);

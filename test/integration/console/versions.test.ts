@@ -22,7 +22,7 @@ test("a newer set-point from a controller whose clock is behind never counts as 
   const state = a.state(SetPoint);
   await a.transmit(SetPoint, { tank: "other" });
   await b.transmit(SetPoint, { tank: "A", celsius: 29 });
-  await expect.poll(() => state.get("A")).toMatchObject({ celsius: 29 });
+  await expect.poll(() => state.entry("A")?.value).toMatchObject({ celsius: 29 });
   await monitor.ready;
   const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() - 60_000);
   const sent = a.transmit(SetPoint, { tank: "A", celsius: 30 });

@@ -64,7 +64,7 @@ describe.each(["node-http", "express", "fastify"])("%s", (name) => {
     const { url, site } = await start(name);
     const { client } = await openPage(url, { origin: site });
     const temperatures = client.state(Temperature);
-    await expect.poll(() => temperatures.get("A")?.celsius, patiently).toBe(11.4);
+    await expect.poll(() => temperatures.entry("A")?.value.celsius, patiently).toBe(11.4);
     expect(await (await fetch(site)).text()).toBe("the brewery");
   });
 

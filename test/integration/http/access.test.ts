@@ -121,7 +121,7 @@ test("`plexo bridge` serves its topics, and a device publishes by GET with its o
     await call(`/topics/${Bubble.name}`, { ...bearer(admin), body: { count: 1 } }),
   ];
   expect(refusals.map(({ status }) => status)).toEqual([401, 403, 403, 403, 403, 403, 404]);
-  await expect.poll(() => state.get("A")).toEqual({ tank: "A", degrees: 4.5 });
+  await expect.poll(() => state.entry("A")?.value).toEqual({ tank: "A", degrees: 4.5 });
   shell.interrupt();
   const { exitCode, stderr } = await ended;
   expect([exitCode, stderr]).toEqual([0, expect.stringContaining(`between ${url} and pair:`)]);

@@ -56,7 +56,7 @@ test("a post without its key field has the field's default as its key", async ()
   );
   await untilListed(topic);
   expect((await call(`/topics/${topic}`, { body: {} })).json).toMatchObject({ key: "A" });
-  await expect.poll(() => state.get("A")).toEqual({ tank: "A" });
+  await expect.poll(() => state.entry("A")?.value).toEqual({ tank: "A" });
 });
 
 test("posts and requests continue the client's trace", async () => {

@@ -41,7 +41,7 @@ test("GravityMon posts JSON, and a reading in other units is refused", async () 
   });
   expect((await post("C")).status).toBe(202);
   expect((await call(`/state/${Gravity.name}`)).text).not.toContain("spindle");
-  await expect.poll(() => state.get("tank-a")).toEqual(reading);
+  await expect.poll(() => state.entry("tank-a")?.value).toEqual(reading);
 });
 
 test("GravityMon calls a URL, and the token among its fields is not published", async () => {
@@ -50,7 +50,7 @@ test("GravityMon calls a URL, and the token among its fields is not published", 
   const query =
     "name=tank-a&id=2E6753&token=spindle&interval=900&temperature=11.25&temp_units=C&gravity=1.0462&angle=45.34&battery=3.67&rssi=-72&corr-gravity=1.0460&gravity-unit=G&run-time=6.2";
   expect((await call(`/topics/${Gravity.name}?${query}`)).status).toBe(202);
-  await expect.poll(() => state.get("tank-a")).toEqual(reading);
+  await expect.poll(() => state.entry("tank-a")?.value).toEqual(reading);
   expect((await call(`/state/${Gravity.name}`)).text).not.toContain("spindle");
 });
 
@@ -62,5 +62,7 @@ test("the Tilt app posts a form", async () => {
     body: "Timepoint=43331.793&Temp=65.0&SG=1.01&Beer=Junmai+%E6%A8%BD&Color=PINK&Comment=",
   });
   expect(status).toBe(202);
-  await expect.poll(() => state.get("PINK")).toEqual({ Color: "PINK", SG: 1.01, Temp: 65 });
+  await expect
+    .poll(() => state.entry("PINK")?.value)
+    .toEqual({ Color: "PINK", SG: 1.01, Temp: 65 });
 });

@@ -102,7 +102,7 @@ test.for([
     422,
   );
   await call(`/topics/${neuron.name}`, { body: value });
-  await expect.poll(() => state.get("A")).toEqual(value);
+  await expect.poll(() => state.entry("A")?.value).toEqual(value);
   expect((await call(`/state/${neuron.name}/A`)).json.value).toEqual(value);
 });
 
@@ -184,7 +184,7 @@ test("a gateway in the program's own plexus leaves its typed values intact", asy
     .poll(async () => (await call(`/state/${Temperature.name}/A`)).json)
     .toMatchObject({ value: { degrees: 1 }, units: { degrees: "°C" } });
   await call(`/topics/${Temperature.name}`, { body: { tank: "A", degrees: 2 } });
-  expect(state.get("A")).toEqual({ tank: "A", degrees: 2 });
+  expect(state.entry("A")?.value).toEqual({ tank: "A", degrees: 2 });
   await plexus.transmit(Temperature, { tank: "A", degrees: 3 });
   expect((await call(`/state/${Temperature.name}`)).json.entries).toMatchObject([
     { value: { degrees: 3 } },

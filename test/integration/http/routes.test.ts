@@ -73,7 +73,7 @@ test("forms have the numbers of HTML, and bad bodies are refused with their caus
   const post = (text: string) => call(topicPath, { body: text, headers });
   for (const text of [".5", "-.5", "007", "5.", "0", "1E3"]) {
     await post(`tank=A&degrees=${text}`);
-    await expect.poll(() => state.get("A")?.degrees).toBe(Number(text));
+    await expect.poll(() => state.entry("A")?.value.degrees).toBe(Number(text));
   }
   // A quadratic parser would need an hour for the long ones.
   for (const text of [".", "e3", `${"0".repeat(1e6)}x`])
@@ -98,7 +98,7 @@ test("a form is converted for a binary codec, and its numbers are in /metrics", 
   await state.ready;
   const headers = { "content-type": "application/x-www-form-urlencoded" };
   await call(`/topics/${Meter.name}`, { body: "pulses=42&isOn=on", headers });
-  await expect.poll(() => state.get()).toMatchObject({ pulses: 42, isOn: true });
+  await expect.poll(() => state.entry()?.value).toMatchObject({ pulses: 42, isOn: true });
   expect((await call("/metrics")).text).toMatch(/field="pulses".* 42$/m);
 });
 

@@ -37,7 +37,7 @@ test("the values of a killed program become stale", async () => {
   await until("it has come", () => doors.entry("front")?.isStale === false);
   sender.kill("SIGKILL");
   await until("it is stale", () => doors.entry("front").isStale);
-  expect(doors.get("front")).toEqual({ name: "front", isOpen: true });
+  expect(doors.entry("front")?.value).toEqual({ name: "front", isOpen: true });
 });
 
 test("a program without kept types gets the messages, and nothing else", async () => {

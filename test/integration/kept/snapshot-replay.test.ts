@@ -30,7 +30,7 @@ test("a busy reactant gets what still holds when its turn comes", async () => {
   await expect.poll(() => log).toEqual(["a false"]);
   hall.withdraw(Door, "b");
   await hall.transmit(Door, { name: "c", isOpen: true });
-  await untilChanged(state, () => state.get("c").isOpen && state.get("b") === undefined);
+  await untilChanged(state, () => state.entry("c").value.isOpen && state.entry("b") === undefined);
   busy.open();
   await over.opened;
   expect(log).toEqual(["a false", "c true"]);

@@ -17,7 +17,7 @@ test("a state that is made later has the last value of each key", async () => {
   await hall.transmit(Door, { name: "front", isOpen: false });
   const doors = hall.state(Door);
   expect(await doors.ready).toEqual({ isComplete: true, missingCount: 0 });
-  expect(doors.get("front")).toEqual({ name: "front", isOpen: false });
+  expect(doors.entry("front")?.value).toEqual({ name: "front", isOpen: false });
   expect([...doors.keys()].sort()).toEqual(["back", "front"]);
 });
 
@@ -77,9 +77,9 @@ test.each(Object.keys(cases))("over %s", async (kind) => {
   expect(await doors.ready).toEqual({ isComplete: true, missingCount: 0 });
   expect(doors.size).toBe(1_000);
   await hall.transmit(Door, { name: "front", isOpen: true });
-  await until("it has come", () => doors.get("front")?.isOpen);
+  await until("it has come", () => doors.entry("front")?.value.isOpen);
   hall.withdraw(Door, "front");
-  await until("it is withdrawn", () => doors.get("front") === undefined);
+  await until("it is withdrawn", () => doors.entry("front") === undefined);
   await hall.close();
   await until("the rest is stale", () => doors.entry("7")?.isStale);
 });

@@ -29,7 +29,7 @@ test("a snapshot is the same object until something changes, also while the code
   const mode = plexus.state(Mode);
   const { getSnapshot } = mode;
   const early = getSnapshot();
-  expect([early.get(), early.isReady]).toEqual([{ away: true }, false]);
+  expect([early.entry()?.value, early.isReady]).toEqual([{ away: true }, false]);
   expect(getSnapshot()).toBe(early);
   expect(mode.entry()).toBe(early.entry());
 
@@ -37,7 +37,8 @@ test("a snapshot is the same object until something changes, also while the code
   expect(ready.readiness).toBe(await mode.ready);
   expect(getSnapshot()).toBe(ready);
   expect(early.isReady).toBe(false);
-  expect(() => ready.get("key")).toThrow(UsageError);
+  expect(() => ready.entry("key")).toThrow(UsageError);
+  expect(() => ready.fresh("key")).toThrow(UsageError);
 });
 
 test("a change leaves old snapshots and other entries as they are", async () => {
@@ -49,7 +50,10 @@ test("a change leaves old snapshots and other entries as they are", async () => 
   await untilSnapshot(doors, ({ entries }) => entries.length === 2);
   const after = doors.getSnapshot();
   expect(before.entries.map(({ key }) => key)).toEqual(["__proto__", "back", "front"]);
-  expect([before.get("back").isOpen, after.get("back").isOpen]).toEqual([undefined, true]);
+  expect([before.entry("back").value.isOpen, after.entry("back").value.isOpen]).toEqual([
+    undefined,
+    true,
+  ]);
   expect(after.entry("front")).toBe(before.entry("front"));
   expect(doors.entry("front")).toBe(before.entry("front"));
   expect(() => after.entries.pop()).toThrow(TypeError);
@@ -78,13 +82,26 @@ test("a listener that unsubscribes while the code loads is not called again", as
   expect(listener).toHaveBeenCalledOnce();
 });
 
+test("no read of a state or a snapshot returns a stale value without its status", async () => {
+  const { plexus, doors } = await readyDoors();
+  await plexus.transmit(Door, { name: "front" });
+  expect(doors.getSnapshot().fresh("front")).toEqual({ name: "front" });
+  plexus.markStale(Door, "front");
+  await untilSnapshot(doors, ({ entries }) => entries[0].isStale);
+  for (const reader of [doors, doors.getSnapshot()]) {
+    expect([reader.fresh("front"), reader.fresh("back")]).toEqual([undefined, undefined]);
+    expect(reader.entry("front")).toMatchObject({ value: { name: "front" }, isStale: true });
+    expect(() => reader.get("front")).toThrow(TypeError);
+  }
+});
+
 test("listeners get the last change before a close", async () => {
   const { plexus, doors } = await readyDoors();
   let last;
   doors.subscribe((snapshot) => (last = snapshot));
   await plexus.transmit(Door, { name: "front" });
   doors.close();
-  expect(last.get("front")).toEqual({ name: "front" });
+  expect(last.entry("front")?.value).toEqual({ name: "front" });
 });
 
 test("a listener that throws is an incident, and stops no other", async () => {

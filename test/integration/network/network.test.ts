@@ -56,7 +56,7 @@ test("whoever makes its plexus after its ganglion has connected is seen, and kee
   const Door = new Neuron("Door", brewery, jsonCodec(), { keep: true });
   await cellar.transmit(Door, "open");
   const state = office.state(Door);
-  await untilChanged(state, () => state.get() === "open");
+  await untilChanged(state, () => state.entry()?.value === "open");
   network.close();
 });
 

@@ -154,7 +154,7 @@ describe("a fast replay has the results of the original", () => {
     const [mode, log] = [plexus.state(Mode), []];
     mode.on("change", ({ value }) => ticks(9).then(() => log.push(["mode", value])));
     plexus.react(Count, (n) => ticks(4).then(() => plexus.transmit(Order.asked, n)));
-    plexus.react(Order.asked, (n) => ticks(4).then(() => log.push([n, mode.get()])));
+    plexus.react(Order.asked, (n) => ticks(4).then(() => log.push([n, mode.entry()?.value])));
     const result = await play(await recordingOf(events), plexus, { speed });
     expect(log).toEqual(
       numbers.flatMap((n) => [
@@ -254,7 +254,10 @@ describe("kept values", () => {
     const [levels, modes] = [plexus.state(Level), plexus.state(Mode)];
     const [plain, kept] = [collect(plexus, Level), collect(plexus, Level, { kept: true })];
     const seen = [];
-    plexus.react(Count, () => void seen.push(levels.get("A")?.percent, modes.get()));
+    plexus.react(
+      Count,
+      () => void seen.push(levels.entry("A")?.value.percent, modes.entry()?.value),
+    );
     const result = await play(recording, plexus, { ...fast, fromMs: startMs + 10 });
     expect(result).toMatchObject({ sentCount: 1, restoredCount: 2 });
     expect({ seen, plain, kept }).toEqual({
@@ -357,7 +360,7 @@ describe("kept values", () => {
     await stored.transmit(Durable, { tank: "B", percent: 99 });
     const state = bare.state(Durable);
     for (const plexus of [stored, bare]) await play(recording, plexus, fast);
-    expect(state.get("D").percent).toBe(5);
+    expect(state.entry("D").value.percent).toBe(5);
     await stored.close();
     expect(await lateSummary(plexusOf({ store: fileStore(path) }), Durable)).toEqual(["B99"]);
   });
@@ -488,5 +491,5 @@ test("a value that is fresh again stays older than its successor", async () => {
   const state = plexus.state(Level);
   await play(recording, plexus, fast);
   await expect.poll(() => summaryOf(state)).toEqual(["A10", "A12"]);
-  expect(state.get("A").percent).toBe(12);
+  expect(state.entry("A").value.percent).toBe(12);
 });

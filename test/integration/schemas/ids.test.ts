@@ -51,7 +51,7 @@ describe.each(["pair", "pubsub"] as const)("over %s", (transport) => {
     await wire(sender, panel, transport);
     await sender.ready(Fahrenheit);
     for (const degrees of [68, 69]) await sender.transmit(Fahrenheit, reading(degrees));
-    await expect.poll(() => [got, state.get("A")]).toEqual([["68!", "69!"], reading(69)]);
+    await expect.poll(() => [got, state.entry("A")?.value]).toEqual([["68!", "69!"], reading(69)]);
     expect([...statuses]).toEqual(["mismatch"]);
     expect(incidents).toMatchObject([{ kind: "schema-mismatch", topic: Celsius.name }]);
     expect(incidents[0].message).toMatch(/probe.*\/degrees.*°F/);

@@ -69,10 +69,10 @@ describe("a missing schema holds only its own", () => {
     await send(hidden, harmless({ keep }), reading(1), reading(2));
     await untilLate();
     await send(open, plato({ keep }), reading(3));
-    await expect.poll(() => [got, state.get("A")]).toEqual([[3], reading(3)]);
+    await expect.poll(() => [got, state.entry("A")?.value]).toEqual([[3], reading(3)]);
     supply(harmless());
     await expect.poll(() => [got, state.all("A").length]).toEqual([[3, 1, 2], 2]);
-    expect(state.get("A")).toEqual(reading(3));
+    expect(state.entry("A")?.value).toEqual(reading(3));
     await expect.poll(() => current.at(-1)).toBe(3);
   });
 
@@ -87,10 +87,10 @@ describe("a missing schema holds only its own", () => {
     await wire(newcomer, reader);
     await Promise.all([untilStatus(state, "A", "fresh"), untilStatus(state, "B", "fresh")]);
     const seen = new Set();
-    state.on("change", () => seen.add(state.get("A").value));
+    state.on("change", () => seen.add(state.entry("A").value.value));
     supply(harmless());
     await expect.poll(() => state.all("A")).toHaveLength(2);
-    expect([...seen.add(state.get("A").value)]).toEqual([2]);
+    expect([...seen.add(state.entry("A").value.value)]).toEqual([2]);
   });
 
   test("requests, which take no slot", async () => {
@@ -151,7 +151,7 @@ describe('mismatch: "strict"', () => {
     await send(open, doubtful(), reading(48));
     await untilStatus(state, "A", "unreadable");
     await expect.poll(() => lenient).toEqual([12, 48]);
-    expect([got, state.get("A")]).toEqual([[12], reading(12)]);
+    expect([got, state.entry("A")?.value]).toEqual([[12], reading(12)]);
     expect(messagesOf("dropped")[0]).toMatch(/"strict" refuses a doubt: at \/value/);
   });
 
@@ -189,7 +189,7 @@ describe('mismatch: "strict"', () => {
     supply(harmless());
     await send(hidden, harmless(), reading(3));
     await untilStatus(state, "A", "fresh");
-    expect([got, state.get("A")]).toEqual([[1, 3], reading(3)]);
+    expect([got, state.entry("A")?.value]).toEqual([[1, 3], reading(3)]);
   });
 
   test("stops waiting if the sender says that it withholds its schemas", async () => {

@@ -80,7 +80,7 @@ function exchange(urlsOf) {
     await cellar.transmit(SetPoint, { tank: "A", celsius: 12 });
     await cellar.transmit(SetPoint, { tank: "A", celsius: 8 });
     const setPoints = office.state(SetPoint);
-    await expect.poll(() => setPoints.get("A")).toEqual({ tank: "A", celsius: 8 });
+    await expect.poll(() => setPoints.entry("A")?.value).toEqual({ tank: "A", celsius: 8 });
   });
 
   test("a request gets its reply", async () => {

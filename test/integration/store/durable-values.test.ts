@@ -179,7 +179,7 @@ test("of values that get the same key, the newest is used, and a withdrawal remo
   const Single = neuronWith({ keep: () => "all" });
   await inRun(store, (plexus) => {
     incidentsOf(plexus);
-    expect(plexus.state(Single).get("all").celsius).toBe(13);
+    expect(plexus.state(Single).entry("all").value.celsius).toBe(13);
   });
   expect(await keysIn(store)).toEqual(["A", "B"]);
   await inRun(store, (plexus) => {
@@ -210,7 +210,7 @@ test("a subscriber learns of a withdrawal that a restarted sender made before it
   await inRun(store, async (controller) => {
     controller.withdraw(SetPoint, "B");
     await wire(controller, panel);
-    await untilChanged(state, () => state.get("B") === undefined);
+    await untilChanged(state, () => state.entry("B") === undefined);
     expect(state.entry("A").isStale).toBe(false);
   });
 });

@@ -28,6 +28,6 @@ test("a store of format version 1 opens, with its values and their times", async
       ["\ud800", -1],
     ]),
   );
-  expect(mode.get()).toBe("lagering");
+  expect(mode.entry()?.value).toBe("lagering");
   expect(setPoints.entry("A")?.sentAt).toEqual(new Date("2026-12-26T08:39:58.452Z"));
 });

@@ -24,7 +24,7 @@ async function run(directory: string, unit: string) {
     value,
     stale?.reason,
   ]);
-  const result = { values, mode: mode.get(), incidents };
+  const result = { values, mode: mode.entry()?.value, incidents };
   await plexus.close();
   return result;
 }

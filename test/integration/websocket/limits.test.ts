@@ -79,7 +79,9 @@ test("a low rate limit leaves room for the subscriptions of a page", async () =>
   for (const neuron of neurons) await server.plexus.transmit(neuron, 1);
   const page = await visit(server);
   const states = neurons.map((neuron) => page.plexus.state(neuron));
-  await until(() => expect(states.map((state) => state.get())).toEqual(neurons.map(() => 1)));
+  await until(() =>
+    expect(states.map((state) => state.entry()?.value)).toEqual(neurons.map(() => 1)),
+  );
   expect(page.incidents).toEqual([]);
 });
 

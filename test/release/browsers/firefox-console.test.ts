@@ -41,7 +41,7 @@ test("Firefox plots, checks and sends, also while one panel has failed", async (
   await expectText(tab, "#send").toContain("Must be at most 900.");
   await input?.press("Backspace");
   await press(tab, "#send .go");
-  await expect.poll(() => level.get()).toEqual({ litres: 700 });
+  await expect.poll(() => level.entry()?.value).toEqual({ litres: 700 });
 
   await tab.evaluate("isBroken = false");
   await press(tab, "#why .link");

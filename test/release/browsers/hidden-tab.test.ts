@@ -29,7 +29,7 @@ const source = `
   await plexus.transmit(neuron("SetPoint", { keep: true }), 12);
   globalThis.answer = () => void plexus.answer(new Question(neuron("Confirm"), neuron("Confirmed")), () => "yes");
   globalThis.follow = () => void plexus.state(neuron("Level", { keep: true })).subscribe((level) => {
-    globalThis.level = level.get();
+    globalThis.level = level.entry()?.value;
     globalThis.wasStale ||= level.entry()?.isStale;
   });
   globalThis.tickedMs = 0;

@@ -26,7 +26,7 @@ test("only the card's form changes a unit, and other keys keep theirs", async ()
   const save = (tank: string, target: number, schema = "") =>
     served.call("send", { topic, json: JSON.stringify({ tank, target }), schema });
   await save("A", 50, a.repair?.schema);
-  await expect.poll(() => state.get("A")).toMatchObject({ target: 50 });
+  await expect.poll(() => state.entry("A")?.value).toMatchObject({ target: 50 });
   await expect.poll(warnings).toEqual([]);
   await save("B", 9, b.durableSchema);
   const texts = async () => (await rows()).map(({ text, unit }) => `${Number(text)} ${unit}`);
@@ -70,7 +70,7 @@ test.each([
     const json = JSON.stringify({ tank, ...fields });
     await served.call("send", { topic, json, schema: repair?.schema ?? "" });
   }
-  await expect.poll(() => state.get("A")).toMatchObject(fields);
+  await expect.poll(() => state.entry("A")?.value).toMatchObject(fields);
   await expect.poll(warnings).toEqual([]);
   // The earlier refusal remains a note for a minute.
   const subjects = async () => [
@@ -92,7 +92,7 @@ test("a private server is named only for the types that its client follows", asy
   const { state } = await follow(probe, "probe", Limit);
   const { client } = await follow(served, "office", Limit);
   await client.transmit(Limit, { tank: "A", target: 20 });
-  await expect.poll(() => state.get("A")).toMatchObject({ target: 20 });
+  await expect.poll(() => state.entry("A")?.value).toMatchObject({ target: 20 });
   const limitFindings = async () => JSON.stringify(await served.call("why", { topic: Limit.name }));
   await expect.poll(limitFindings).toMatch(/"probe (?:gets|follows) /);
   await expect.poll(why).toEqual([expect.stringMatching(/^(?:ok|note): thermostat /)]);

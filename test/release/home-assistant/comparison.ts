@@ -153,7 +153,7 @@ beforeAll(async () => {
     plexus.state(types.Text),
     plexus.state(types.Entity),
   ];
-  ours = (key) => states.map((state) => state.get(key)).find(Boolean);
+  ours = (key) => states.map((state) => state.entry(key)?.value).find(Boolean);
   await Promise.all(states.map(({ ready }) => ready));
 });
 

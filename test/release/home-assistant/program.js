@@ -59,7 +59,7 @@ if (role === "sender") {
   for (const neuron of [...Object.values(commands), Flush]) {
     plexus.react(neuron, (command) => {
       process.send({ [neuron.typeName]: command });
-      return plexus.transmit(Tank, { ...tanks.get(command.tank), ...command });
+      return plexus.transmit(Tank, { ...tanks.entry(command.tank)?.value, ...command });
     });
   }
   process.on("message", (key) => plexus.withdraw(Tank, key));

@@ -16,7 +16,7 @@ test("a bridge with one URL offers the devices to the programs on that broker", 
   const shell = new TestShell();
   const ended = shell.run("bridge", `${broker.url}?discover`, "--topic", "plexo.devices.>");
   const readings = (await join(broker.url)).plexus.state(Reading);
-  await expect.poll(() => readings.get("sensor/tank")?.value).toBe(11);
+  await expect.poll(() => readings.entry("sensor/tank")?.value.value).toBe(11);
   shell.interrupt();
   expect(await ended).toMatchObject({
     exitCode: 0,

@@ -89,7 +89,7 @@ test("a fallback waits for the broker", async () => {
   const { broker, adapter, join } = await startCellar();
   const { plexus, relay } = await join();
   await relay.set(true);
-  const status = () => state.get(entity)?.status;
+  const status = () => state.entry(entity)?.value.status;
   const state = plexus.state(Fallback);
   await broker.stop();
   relay.close();
@@ -198,9 +198,9 @@ test("a fallback is repeated until the device reports it, and then a person may 
   await send("chiller", "ON");
   relay.close();
   await expectSoon(values).toContain("OFF,OFF");
-  expect(state.get(entity).status).toBe("firing");
+  expect(state.entry(entity).value.status).toBe("firing");
   await send("chiller", "OFF");
-  await expectSoon(() => state.get(entity).status).toBe("fired");
+  await expectSoon(() => state.entry(entity).value.status).toBe("fired");
   await send("set/mark", "by-hand");
   await send("chiller", "ON");
   await expectSoon(() => adapter.values()[entity]).toBe(true);
@@ -221,10 +221,10 @@ test("a lasting difference shows in the status, the state and one incident", asy
     status: "not-armed",
     reason: "its device reports on instead of off",
   });
-  expect(state.get(entity).isDiffering).toBe(true);
+  expect(state.entry(entity).value.isDiffering).toBe(true);
   await send("chiller", "OFF");
   await expectSoon(() => relay.status).toEqual({ status: "armed" });
-  expect(state.get(entity).isDiffering).toBe(false);
+  expect(state.entry(entity).value.isDiffering).toBe(false);
   expect(kinds.filter((kind) => kind === "device-differs")).toHaveLength(1);
 });
 
@@ -248,7 +248,10 @@ test("a plain command does not start a resting device, also after its controller
   await plexus.transmit(SetFlag, { entity, value: true });
   relay.close();
   const fallbacks = plexus.state(Fallback);
-  await expectSoon(() => fallbacks.get(entity)).toMatchObject({ status: "fired", isResting: true });
+  await expectSoon(() => fallbacks.entry(entity)?.value).toMatchObject({
+    status: "fired",
+    isResting: true,
+  });
   await plexus.transmit(SetFlag, { entity, value: true });
   await plexus.transmit(SetFlag, { entity, value: false });
   await expectSoon(values).toBe("OFF,OFF,OFF");
@@ -260,7 +263,7 @@ test("after a fallback and its rest, a plain command starts the device", async (
   const fallbacks = plexus.state(Fallback);
   await relay.set(false);
   relay.close();
-  await expectSoon(() => fallbacks.get(entity)).toMatchObject({
+  await expectSoon(() => fallbacks.entry(entity)?.value).toMatchObject({
     status: "fired",
     isResting: false,
   });

@@ -96,7 +96,9 @@ test("a late subscriber gets the state, withdrawals, and staleness; nothing is r
   await expect.poll(() => state.size).toBe(2);
   sender.withdraw(Tank, "A");
   await sender.transmit(Tank, { name: "B", level: 2 });
-  await expect.poll(() => [state.get("A"), state.get("B")?.level]).toEqual([undefined, 2]);
+  await expect
+    .poll(() => [state.entry("A")?.value, state.entry("B")?.value.level])
+    .toEqual([undefined, 2]);
   await sender.close();
   await expect.poll(() => state.entry("B").stale?.reason).toBe("closed");
   expect(member.incidents).toEqual([]);

@@ -149,7 +149,7 @@ test("the thermostat publishes a tank's problem, and a gravity that turns stale 
   };
   await soon(wake).toEqual({ tank: "A", gravity: 1.04817 });
   await soon(() => gravities.fresh("A")).toBeUndefined();
-  expect(gravities.get("A")).toEqual({ tank: "A", gravity: 1.04817 });
+  expect(gravities.entry("A")?.value).toEqual({ tank: "A", gravity: 1.04817 });
   await soon(() => reports.fresh("A")).toMatchObject(report);
 
   tank.celsius = 85;

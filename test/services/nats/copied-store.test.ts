@@ -44,7 +44,8 @@ async function meetCopyAfterOutage() {
   const panel = await startBehindRelay(nats);
   const state = panel.plexus.state(Target);
   await state.ready;
-  const shown = () => `${state.get("A")?.degrees} ${state.entry("A")?.isStale ? "stale" : "fresh"}`;
+  const shown = () =>
+    `${state.entry("A")?.value.degrees} ${state.entry("A")?.isStale ? "stale" : "fresh"}`;
   await expect.poll(shown).toBe("51 fresh");
   for (const program of [panel, original]) program.disconnect();
   await expect.poll(shown).toBe("51 stale");

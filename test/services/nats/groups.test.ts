@@ -43,7 +43,7 @@ test("a state gets the member's share if the server permits its topic only in th
   await mode.ready;
   await member.react(Mode, () => {}).ready;
   await (await connect(server)).ganglion.transmit(Mode, 7);
-  await expect.poll(() => mode.get()).toBe(7);
+  await expect.poll(() => mode.entry()?.value).toBe(7);
   // This user may not subscribe to the control subjects either.
   expect(incidents).toMatchObject([{ message: expect.stringContaining(`to $plexo.${Mode.name}`) }]);
 });

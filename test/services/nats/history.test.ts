@@ -79,7 +79,7 @@ describe.each(Object.entries(brokers))("%s", (_, start) => {
     const [dial, display] = [await join("dial"), await join("display")];
     await sendReadings(dial, 3, SetPoint);
     const state = display.state(SetPoint);
-    await until("it has the value", () => state.get("koji") !== undefined);
+    await until("it has the value", () => state.entry("koji") !== undefined);
     expect((await fetchAll(display, idOf(dial), { topic: SetPoint.name })).sequences).toEqual([
       0, 1, 2,
     ]);

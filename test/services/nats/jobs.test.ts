@@ -269,8 +269,8 @@ test("each replica's state gets every change, while their handlers share the mes
     await admin.publish(Flag.name, JSON.stringify({ name: "checkout", version }));
   await expect.poll(() => seen).toEqual([numbers(10), numbers(10)]);
   await replicas[0].transmit(Flag, { name: "checkout", version: 10 });
-  expect(states[0].get("checkout").version).toBe(10);
-  await expect.poll(() => states[1].get("checkout").version).toBe(10);
+  expect(states[0].entry("checkout").value.version).toBe(10);
+  await expect.poll(() => states[1].entry("checkout").value.version).toBe(10);
   await until("all are handled", () => handled.length >= 11);
   await untilAcked("api");
   expect(handled.toSorted((a, b) => a - b)).toEqual(numbers(11));
@@ -285,7 +285,7 @@ test("on a work queue, which allows no second consumer, a state gets the service
   const state = worker.state(Flag);
   await state.ready;
   await (await manage(server.address)).jetstream().publish(Flag.name, "7");
-  await expect.poll(() => state.get()).toBe(7);
+  await expect.poll(() => state.entry()?.value).toBe(7);
   await worker.transmit(Order, 1, { confirm: true });
   expect(incidents).toEqual([]);
 });

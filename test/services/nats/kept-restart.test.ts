@@ -69,7 +69,7 @@ test("when programs and the server are killed, nothing confirmed is lost or undo
   const server = await startServer({ jetstream: true });
   const possible = new Map();
   const wrongIn = (state) =>
-    [...possible].filter(([tank, all]) => !all.includes(state.get(tank)?.version ?? null));
+    [...possible].filter(([tank, all]) => !all.includes(state.entry(tank)?.value.version ?? null));
   const running = await stateIn(await program(server), SetPoint);
   for (const [round, signal] of ["SIGKILL", "SIGTERM", "SIGKILL"].entries()) {
     const controller = startController(server, round, possible);
@@ -101,7 +101,7 @@ test("any program can withdraw a value that only the server has", async () => {
     stale: { reason: "restored" },
     sentAt: expect.any(Date),
   });
-  expect(mode.get()).toBe("night");
+  expect(mode.entry()?.value).toBe("night");
   const second = await program(server);
   second.withdraw(SetPoint, "A");
   second.withdraw(Mode);

@@ -199,7 +199,7 @@ test("a value that was sent again after the withdrawal of a newer one survives a
   const state = first.state(SetPoint);
   await state.ready;
   await other.transmit(SetPoint, { tank: "B", celsius: 4 });
-  await expect.poll(() => state.get("B").celsius).toBe(4);
+  await expect.poll(() => state.entry("B").value.celsius).toBe(4);
   other.withdraw(SetPoint, "B");
   await other.flush();
   await expect
@@ -224,7 +224,7 @@ test("a newer value on the server that a panel cannot read makes the older one s
   const versioned = Impulse.ofBytes(SetPoint.name, newer.bytes, undefined, newer.label, metadata);
   await client.store.put(SetPoint.name, "A", versioned);
   await untilStatus(state, "A", "unreadable");
-  expect(state.get("A").celsius).toBe(20);
+  expect(state.entry("A").value.celsius).toBe(20);
 });
 
 test("the keys of an encrypted type stay off the server when a store is compared with it", async () => {

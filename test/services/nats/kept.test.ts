@@ -62,7 +62,7 @@ describe.each([
       const doors = await readyState(plexus, Door, 2);
       states.push(doors);
       expect(await doors.ready).toEqual({ isComplete: false, missingCount: 0 });
-      expect([doors.get("front"), doors.get("back")]).toEqual([front, back]);
+      expect([doors.entry("front")?.value, doors.entry("back")?.value]).toEqual([front, back]);
     }
     hall.withdraw(Door, "front");
     for (const doors of states) await expect.poll(() => [...doors.keys()]).toEqual(["back"]);
@@ -91,7 +91,7 @@ test("a state that is made before there is a connection has all values", async (
   const { ganglion } = begin({ servers: [server.address] });
   const panel = new Plexus({ ganglia: [ganglion] });
   const doors = await readyState(panel, Door, 1);
-  expect(doors.get("front")).toEqual(front);
+  expect(doors.entry("front")?.value).toEqual(front);
   await panel.close();
 });
 
@@ -108,7 +108,7 @@ test("other programs see none of it, whatever pattern they react to", async () =
   await hall.transmit(Door, front);
   const { plexus: panel } = await join(server);
   const doors = await readyState(panel, Door, 1);
-  expect(doors.get("front")).toEqual(front);
+  expect(doors.entry("front")?.value).toEqual(front);
   await hall.flush();
   await ganglion.flush();
   await bare.flush();
@@ -132,7 +132,7 @@ test.each(["publish", "subscribe"])(
     expect(doors.size).toBe(0);
     await panel.ganglion.ready(Door);
     await hall.plexus.transmit(Door, back);
-    await expect.poll(() => doors.get("back")).toEqual(back);
+    await expect.poll(() => doors.entry("back")?.value).toEqual(back);
     expect(hall.incidents).toEqual([]);
     expect(panel.incidents).toEqual([
       expect.stringContaining(`${act} to $plexo.${Door.name} and $plexo.${Door.name}.*`),
@@ -235,5 +235,5 @@ test.each(Object.keys(others))("a bridge to %s brings all values", async (other)
   await hall.flush();
   const { plexus: panel } = await join(server);
   const doors = await readyState(panel, Door, 1);
-  expect(doors.get("front")).toEqual(front);
+  expect(doors.entry("front")?.value).toEqual(front);
 });

@@ -85,16 +85,16 @@ test("a reading that has outlived another sender's withdrawal outlives its own s
   /** Only the bucket has this key, so it shows that the state has read the entries before it. */
   const readBucket = async (tank) => {
     await bare.request(`$KV.plexo_${streamName}.${Level.name}.${tank}`, JSON.stringify({ tank }));
-    await expect.poll(() => state.get(tank)).toEqual({ tank });
+    await expect.poll(() => state.entry(tank)?.value).toEqual({ tank });
   };
   await readBucket("B");
-  await expect.poll(() => state.get("A")?.probe).toBe("spare");
+  await expect.poll(() => state.entry("A")?.value.probe).toBe("spare");
   await spare.close();
   await expect.poll(() => state.entry("A")?.isStale).toBe(true);
   disconnect();
   reconnect();
   await readBucket("C");
-  expect(state.get("A")?.probe).toBe("spare");
+  expect(state.entry("A")?.value.probe).toBe("spare");
 });
 
 test("a setting returns if an override begins and ends during an outage", async () => {
@@ -108,7 +108,7 @@ test("a setting returns if an override begins and ends during an outage", async 
   disconnect();
   const script = await program(server);
   await script.transmit(Target, { tank: "A", degrees: 4 });
-  await expect.poll(() => ofPage.get("A")?.degrees).toBe(4);
+  await expect.poll(() => ofPage.entry("A")?.value.degrees).toBe(4);
   script.withdraw(Target, "A");
   await script.transmit(Target, { tank: "last", degrees: 4 });
   await script.close({ lingerMs: 30_000 });

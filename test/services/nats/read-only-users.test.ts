@@ -94,10 +94,10 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (name, start
     await sleep(3_000);
     const late = (await join(url, "plant")).plexus.state(SetPoint);
     await late.ready;
-    await until("the snapshot has come", () => late.get("A") !== undefined);
+    await until("the snapshot has come", () => late.entry("A") !== undefined);
     for (const state of [running, late])
       expect(state.all("A").map(({ value }) => value.celsius)).toEqual([12]);
-    expect(peeking.get("A")).toBeUndefined();
+    expect(peeking.entry("A")).toBeUndefined();
   });
 
   test("a denied value leaves its sender's own state", async () => {
@@ -105,7 +105,7 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (name, start
     const [dial, { plexus }] = [await join(url, "dial"), await join(url, "display")];
     await dial.plexus.transmit(SetPoint, { tank: "A", celsius: 12 });
     const state = plexus.state(SetPoint);
-    await until("the value has come", () => state.get("A") !== undefined);
+    await until("the value has come", () => state.entry("A") !== undefined);
     for (const tank of "ABA") await plexus.transmit(SetPoint, { tank, celsius: 99 });
     await expect(plexus.flush()).rejects.toThrow("refused");
     expect([...state.entries()]).toMatchObject([{ value: { celsius: 12 }, isStale: false }]);
@@ -127,7 +127,7 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (name, start
     await plexus.close();
     const next = new Plexus({ store: fileStore(folder) });
     onTestFinished(() => next.close());
-    expect(next.state(Durable).get("A").celsius).toBe(99);
+    expect(next.state(Durable).entry("A").value.celsius).toBe(99);
   });
 
   test("a writer reports a reader that lacks the option", async () => {
@@ -211,14 +211,14 @@ describe("without the option, on NATS", () => {
     await sleep(3_000);
     const late = (await join(url, "plant")).plexus.state(SetPoint);
     await late.ready;
-    expect([running.get("A"), late.get("A")]).toEqual([undefined, undefined]);
+    expect([running.entry("A")?.value, late.entry("A")?.value]).toEqual([undefined, undefined]);
 
     server.configure(usersWith(`publish: [${control}, "${SetPoint.name}"]`));
     await server.reload();
     await guest.plexus.transmit(SetPoint, { tank: "A", celsius: 12 });
     await guest.plexus.flush();
     const last = (await join(url, "plant")).plexus.state(SetPoint);
-    await until("the snapshot has come", () => last.get("A")?.celsius === 12);
+    await until("the snapshot has come", () => last.entry("A")?.value.celsius === 12);
   });
 
   test("values from before a permission was revoked are not dropped", async () => {
@@ -244,7 +244,7 @@ describe("without the option, on NATS", () => {
     state.on("change", ({ key }) => changed.push(key));
     for (const { plexus } of guests) {
       await plexus.transmit(SetPoint, { tank: "A", celsius: 99 });
-      await until("it is refused", () => plexus.state(SetPoint).get("A") === undefined);
+      await until("it is refused", () => plexus.state(SetPoint).entry("A") === undefined);
     }
     await office.plexus.transmit(SetPoint, { tank: "B", celsius: 12 });
     await until("a later value has arrived", () => changed.includes("B"));

@@ -93,7 +93,7 @@ test("a request sees the save or deletion before it", async () => {
   const url = await delayedUrlOf(nats, 5);
   const { plexus, page, set } = await startReplica(url, { clients });
   const state = plexus.state(Target);
-  plexus.answer(Check, (tank) => String(state.get(tank)?.degrees));
+  plexus.answer(Check, (tank) => String(state.entry(tank)?.value.degrees));
   await set("A", 0);
   for (const degrees of [1, 2, 3]) {
     void set("A", degrees);

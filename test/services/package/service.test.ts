@@ -73,7 +73,7 @@ test("contracts from a second copy of plexo compile and work", async () => {
     await assert.rejects(server.transmit(Order, { id: 1 }));
     const orders = client.state(Order);
     await orders.ready;
-    console.log(orders.get("1")?.id, incidents.includes("undeclared-member"));`,
+    console.log(orders.entry("1")?.value.id, incidents.includes("undeclared-member"));`,
   );
   const options = "--strict --skipLibCheck --module nodenext --target es2022 --types node";
   const compiled = project.node(tsc, ...options.split(" "), "service.ts");

@@ -381,7 +381,7 @@ const states: Scene<WayName, Site>[] = [
       const driver = await start();
       // The driver opens its state only after another sender has replaced this value.
       await driver.transmit(Heat, c);
-      await expect.poll(() => state.get("C")).toEqual(c);
+      await expect.poll(() => state.entry("C")?.value).toEqual(c);
       await plexus.transmit(UnlimitedHeat, { ...tooHot, tank: "C" });
       const C = { ...stale(c), reason: "unreadable" };
       await expect.poll(() => driver.state()).toEqual({ C });

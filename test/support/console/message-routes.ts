@@ -127,8 +127,10 @@ export async function subscribe(served: Served) {
   for (const name of ["Login", "Price"]) {
     const type = typeOf(name, { keep: true });
     const [state, plexusState] = [follower.state(type), following.state(type)];
-    state.subscribe(() => void (texts.state += JSON.stringify(state.get())));
-    plexusState.subscribe(() => void (texts.plexusState += JSON.stringify(plexusState.get())));
+    state.subscribe(() => void (texts.state += JSON.stringify(state.entry()?.value)));
+    plexusState.subscribe(
+      () => void (texts.plexusState += JSON.stringify(plexusState.entry()?.value)),
+    );
     follower.react(type, (value) => void (texts.kept += JSON.stringify(value)), { kept: true });
   }
   const { body } = await served.request("/events/shop.>");

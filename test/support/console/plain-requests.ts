@@ -69,7 +69,7 @@ export async function expectKeptTypeTakesRequests(url: string, request: Request)
   await expect
     .poll(async () => {
       await request(name, JSON.stringify({ amount: amounts.reading }));
-      return [state.get(), await served.reader.json(`/state/${name}`)];
+      return [state.entry()?.value, await served.reader.json(`/state/${name}`)];
     })
     .toMatchObject([
       { amount: amounts.reading },

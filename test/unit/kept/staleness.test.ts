@@ -21,7 +21,7 @@ async function untilHeartbeat(hall, doors) {
   await hall.transmit(Door, { name: "probe" });
   await untilStatus(doors, "probe", "fresh");
   hall.withdraw(Door, "probe");
-  await untilChanged(doors, () => doors.get("probe") === undefined);
+  await untilChanged(doors, () => doors.entry("probe") === undefined);
 }
 
 async function hallAndPanel(transport, hallOptions = { name: "hall" }) {
@@ -168,7 +168,7 @@ test("a local state holds what was transmitted, not the sender's object", async 
   const door = { name: "front", isOpen: true };
   await hall.transmit(Door, door);
   await hall.transmit(Door, Object.assign(door, { name: "back", isOpen: false }));
-  expect(doors.get("front")).toEqual({ name: "front", isOpen: true });
+  expect(doors.entry("front")?.value).toEqual({ name: "front", isOpen: true });
 });
 
 test.each([

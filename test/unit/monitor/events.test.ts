@@ -88,7 +88,7 @@ test("the plexus of a monitor keeps its own typed states and values", async () =
   });
   const { plexus, monitor, all, until } = await observeAt(url);
   const tanks = plexus.state(Tank);
-  await expect.poll(() => tanks.get("A")).toEqual({ tank: "A", celsius: 1 });
+  await expect.poll(() => tanks.entry("A")?.value).toEqual({ tank: "A", celsius: 1 });
   await plexus.transmit(Tank, { tank: "B", celsius: 2 });
   await until(`message ${tankText("B", 2)}`);
   plexus.withdraw(Tank, "B");
@@ -319,16 +319,18 @@ test("a sent value is withdrawn on request, and when another sender writes its k
     monitor.send(Tank.name, Tank.codec.encode({ tank, celsius: 50 }), { key: tank });
   for (const tank of ["A", "B", "C"]) await send(tank);
   const tanks = reader.plexus.state(Tank);
-  await expect.poll(() => tanks.get("B")?.celsius).toBe(50);
+  await expect.poll(() => tanks.entry("B")?.value.celsius).toBe(50);
   await program.transmit(Tank, { tank: "A", celsius: 7 });
   await until("withdrawn A");
   expect(monitor.withdraw(Tank.name, { key: "A" })).toBe(false);
   expect(monitor.withdraw(Tank.name, { key: "B" })).toBe(true);
-  await expect.poll(() => [tanks.get("B"), tanks.get("C")?.celsius]).toEqual([undefined, 50]);
-  await expect.poll(() => tanks.get("A")?.celsius).toBe(7);
+  await expect
+    .poll(() => [tanks.entry("B")?.value, tanks.entry("C")?.value.celsius])
+    .toEqual([undefined, 50]);
+  await expect.poll(() => tanks.entry("A")?.value.celsius).toBe(7);
   await program.close();
   await expect.poll(() => tanks.entry("A")?.isStale).not.toBe(false);
-  expect(tanks.get("A")?.celsius).not.toBe(50);
+  expect(tanks.entry("A")?.value.celsius).not.toBe(50);
 });
 
 test("a sent value stays when a restarted sender restores an older one", async () => {

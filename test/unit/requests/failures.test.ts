@@ -140,7 +140,7 @@ test("answers of a kept type are kept as all others", async () => {
   await cellar.ask(Choose, { tank: "A" });
   const late = office.state(Mode);
   await late.ready;
-  expect(late.get()).toEqual({ tank: "A" });
+  expect(late.entry()?.value).toEqual({ tank: "A" });
 });
 
 test("a question outlives a short break of the connection", async () => {

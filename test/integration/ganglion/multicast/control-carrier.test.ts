@@ -48,7 +48,7 @@ test("with a group key, a newcomer has the values of all senders, also of one th
   const senders = () => new Map(doors.all("front").map((each) => [each.value.by, each.isStale]));
   expect(senders()).toEqual(new Map(Object.entries({ hall: false, cellar: false })));
   await attic.transmit(Door, { name: "front", by: "attic" });
-  await until("it has come", () => doors.get("front").by === "attic");
+  await until("it has come", () => doors.entry("front").value.by === "attic");
   await attic.close();
   await until("it is stale", () => senders().get("attic"));
   // An older value takes over only after its sender's next heartbeat.
@@ -109,7 +109,7 @@ test("a value may be as long as a message", async () => {
   await hall.transmit(Door, { name: "long", text });
   const doors = panel.state(Door);
   await doors.ready;
-  expect(doors.get("long")?.text).toBe(text);
+  expect(doors.entry("long")?.value.text).toBe(text);
 });
 
 test("it goes on when the network has changed", async () => {

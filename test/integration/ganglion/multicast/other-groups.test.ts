@@ -32,7 +32,7 @@ test("messages of groups that a socket has not joined are ignored without an inc
   await sender.ready(Count);
   await sender.transmit(Door, { name: "front" });
   const doors = receiver.state(Door);
-  await until("the kept value has arrived", () => doors.get("front") !== undefined);
+  await until("the kept value has arrived", () => doors.entry("front") !== undefined);
   for (const count of [1, 2, 3]) await sender.transmit(Count, count);
   await until("the last message has arrived", () => counts.includes(3));
   expect(counts).toEqual([1, 2, 3]);

@@ -67,8 +67,8 @@ test("the demo shows tanks, a switch, a set-point, a request, a filled gap, a de
   await press(tab, '[aria-label^="Change Tank D"]');
   await fill(tab, ".tile form input", "2");
   await press(tab, ".tile form .go");
-  await expect.poll(() => setPoints.get("D")?.celsius, patiently).toBe(2);
-  await expect.poll(() => temperatures.get("D")?.celsius, patiently).toBeLessThan(5.5);
+  await expect.poll(() => setPoints.entry("D")?.value.celsius, patiently).toBe(2);
+  await expect.poll(() => temperatures.entry("D")?.value.celsius, patiently).toBeLessThan(5.5);
 
   await press(tab, ".pages button:last-child");
   await expectText(tab, ".notices").toContain("misspells Temperature");
@@ -96,7 +96,7 @@ test("the demo shows tanks, a switch, a set-point, a request, a filled gap, a de
   // Only now: a busy machine may start the console later than any fixed time, and a request has 10 s, which
   // the network should not spend on waiting for the killed sensor.
   demo.kill("SIGUSR2");
-  await expect.poll(() => temperatures.get("C")?.celsius, patiently).toBeGreaterThan(19.5);
+  await expect.poll(() => temperatures.entry("C")?.value.celsius, patiently).toBeGreaterThan(19.5);
   await expect.poll(() => alerts, patiently).toContain("C");
 
   await expect.poll(() => outageMs, patiently).toBeDefined();

@@ -63,10 +63,10 @@ test("the first page of plexo serve switches a relay, changes a set point and pl
   await tab.waitForSelector("form input:focus");
   await tab.keyboard.type("99\n");
   await expectText(tab, ".tile [role=alert]", "30");
-  expect(setPoints.get("A")?.celsius).toBe(12);
+  expect(setPoints.entry("A")?.value.celsius).toBe(12);
   await tab.$eval("form input", (input) => input.select());
   await tab.keyboard.type("9,5\n");
-  await expect.poll(() => setPoints.get("A")).toEqual({ tank: "A", celsius: 9.5 });
+  await expect.poll(() => setPoints.entry("A")?.value).toEqual({ tank: "A", celsius: 9.5 });
   await expectText(tab, ".tiles", "9.5 °C Change");
 
   await tab.locator('[aria-label="Plot Cellar Pump"]').click();

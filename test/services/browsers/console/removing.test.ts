@@ -95,7 +95,7 @@ test("a setting is neither offered nor deleted while a running program's older v
   const { server, tab, thermostat, setForSite } = await openCellar();
   const setPoints = thermostat.state(SetPoint);
   await setForSite();
-  await expect.poll(() => setPoints.get(tank)?.celsius).toBe(4);
+  await expect.poll(() => setPoints.entry(tank)?.value.celsius).toBe(4);
   await tab.locator(removeButton).click();
   await expectTexts(tab, "dialog :is(li, label)", ["Probe: 11 °C"]);
   await tab.keyboard.press("Escape");
@@ -107,7 +107,7 @@ test("a setting is neither offered nor deleted while a running program's older v
     "nothing was removed: thermostat still publishes",
   );
   await expectTexts(tab, ".tile-row > b", ["11 °C", "4 °C", "9 °C"]);
-  expect(setPoints.get(tank)?.celsius).toBe(4);
+  expect(setPoints.entry(tank)?.value.celsius).toBe(4);
 
   thermostat.withdraw(SetPoint, tank);
   // This reading shows that the server has the withdrawal.

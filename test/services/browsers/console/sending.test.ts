@@ -118,8 +118,8 @@ test("a request shows its reply or the reason for none, and a kept value keeps i
   await press(tab, '#send [aria-label="tank"] button:nth-child(2)');
   await fill(tab, celsius, "7");
   await pressControlEnter(tab);
-  await expect.poll(() => targets.get("B")).toEqual({ tank: "B", celsius: 7 });
-  expect(targets.get("A")?.celsius).toBe(11);
+  await expect.poll(() => targets.entry("B")?.value).toEqual({ tank: "B", celsius: 7 });
+  expect(targets.entry("A")?.value.celsius).toBe(11);
 });
 
 test("in serve, the form follows the declared type, with its key and its refinement", async () => {
@@ -178,10 +178,10 @@ test("the form starts from the selected key, whose value can be withdrawn", asyn
   expect(await tab.$("#send .send-actions .push")).toBeNull();
   await fill(tab, celsius, "7");
   await pressControlEnter(tab);
-  await expect.poll(() => targets.get("kB")?.celsius).toBe(7);
+  await expect.poll(() => targets.entry("kB")?.value.celsius).toBe(7);
   await press(tab, "#send .withdraw");
   await expectText(tab, "#send .outcome").toContain("Withdrawn");
-  await expect.poll(() => targets.get("kB")?.celsius).toBe(53.520008);
+  await expect.poll(() => targets.entry("kB")?.value.celsius).toBe(53.520008);
 });
 
 test("a form survives a pause, and a pattern that takes forever", async () => {

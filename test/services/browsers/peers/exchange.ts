@@ -23,7 +23,7 @@ export async function expectExchange(plexus: Plexus, tab: Page): Promise<void> {
   await plexus.transmit(Door, { name: "server", isOpen: false });
   await tab.evaluate(`plexus.transmit(Door, { name: "page", isOpen: true })`);
   await expect.poll(() => doorIn(tab, "server")).toEqual({ isOpen: false, isStale: false });
-  await expect.poll(() => doors.get("page")?.isOpen).toBe(true);
+  await expect.poll(() => doors.entry("page")?.value.isOpen).toBe(true);
 
   await plexus.answer(Double, (number) => 2 * number).ready;
   await tab.evaluate("plexus.answer(Square, (number) => number * number).ready");

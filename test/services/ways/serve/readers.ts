@@ -22,7 +22,7 @@ export async function expectShown(
   try {
     const states = [plexus.state(type), client.state(type)];
     for (const state of states)
-      await expect.poll(() => state.get(key), often).toMatchObject(shown.value);
+      await expect.poll(() => state.entry(key)?.value, often).toMatchObject(shown.value);
     await write();
     for (const state of states)
       await expect.poll(() => state.entry(key), often).toMatchObject(shown);
