@@ -167,10 +167,6 @@ class Message {
     return this.header.key;
   }
 
-  get mismatch(): MessageHeader["mismatch"] {
-    return this.header.mismatch;
-  }
-
   get sentAt(): Date | undefined {
     const { sentAtMs } = this.header;
     return sentAtMs === undefined ? undefined : new Date(sentAtMs);

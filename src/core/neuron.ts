@@ -76,9 +76,8 @@ export interface NeuronOptions<T> {
   readonly usesSentKeys?: boolean | undefined;
   /**
    * What happens to a message whose sender's schema gives it another meaning, as with another unit.
-   * By default, handlers get it with `impulse.mismatch`, and a state has it as stale. `strict` makes it
-   * undecodable, also if the comparison leaves a doubt, or the schema does not come within 10 s.
-   * `refuse` does so only if the mismatch is certain. `accept` compares no schemas.
+   * The default, `strict`, refuses it as undecodable, also if the comparison leaves a doubt, or the
+   * schema does not come within 10 s. `refuse` refuses only a certain mismatch. `accept` compares no schemas.
    */
   readonly mismatch?: "strict" | "refuse" | "accept" | undefined;
 }
@@ -144,7 +143,7 @@ export class Neuron<T = unknown> {
   /** @internal True if its `keep` is only a fallback, so that it cannot give a sender its keys. */
   readonly usesSentKeys: boolean;
   /** @internal See `NeuronOptions`. */
-  readonly mismatch: NeuronOptions<never>["mismatch"];
+  readonly mismatch: NonNullable<NeuronOptions<never>["mismatch"]>;
   /** @internal Set by `schemaIdOf`. */
   identity: SchemaIdentity | undefined;
   /** @internal The field that holds the key, if `keep` names one. */
@@ -210,7 +209,7 @@ export class Neuron<T = unknown> {
     this.staleAfterMs = staleAfterMs;
     this.historyMs = options.historyMs;
     this.usesSentKeys = usesSentKeys;
-    this.mismatch = options.mismatch;
+    this.mismatch = options.mismatch ?? "strict";
     this.isKept = keep !== undefined && keep !== false;
     this.keyField = typeof keep === "string" ? keep : undefined;
     if (typeof keep === "string") this.#keyOf = (value) => keyInField(value, keep, this.name);

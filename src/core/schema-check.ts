@@ -39,10 +39,6 @@ export interface SchemaCheckOwner {
   report(incident: OtherIncident): void;
 }
 
-export function refusesMismatch({ mismatch }: Neuron): boolean {
-  return mismatch === "strict" || mismatch === "refuse";
-}
-
 /** The comparison of one codec's schema with that of one id. */
 export class SchemaCheck {
   readonly topic: string;
@@ -113,7 +109,7 @@ export class SchemaCheck {
     if (this.#state === "judged") return undefined;
     if (this.#searchAgain === undefined) this.#search(message);
     else this.#searchAgain();
-    const isPatient = isForState ? neuron.mismatch === "strict" : refusesMismatch(neuron);
+    const isPatient = !isForState || neuron.mismatch === "strict";
     if (!waitsIn(this.#state, isPatient)) return undefined;
     const wait = this.#waits.get(isPatient) ?? this.#untilReadable(isPatient);
     this.#waits.set(isPatient, wait);
@@ -135,16 +131,12 @@ export class SchemaCheck {
       .catch((cause: unknown) => this.handle(cause instanceof ClosedError ? "close" : "given-up"));
   }
 
-  /**
-   * @param isCall True for a request or a reply, which cannot be marked as a mismatch.
-   * @throws {CodecError} if the message cannot be decoded, or the neuron refuses its schema.
-   */
-  read<T>(neuron: Neuron<T>, impulse: Impulse, isCall = false): T {
+  /** @throws {CodecError} if the message cannot be decoded, or the neuron refuses its schema. */
+  read<T>(neuron: Neuron<T>, impulse: Impulse): T {
     const finding = this.findingOf(impulse);
-    if (finding.kind === "mismatch" && (isCall || refusesMismatch(neuron)))
-      throw this.#refusal("", finding.obstacle);
+    if (finding.kind === "mismatch") throw this.#refusal("", finding.obstacle);
     if (finding.kind === "doubtful" && neuron.mismatch === "strict")
-      throw this.#refusal(', and mismatch: "strict" refuses a doubt', finding.obstacle);
+      throw this.#refusal(", which may give it another meaning", finding.obstacle);
     const decode = this.#verdict?.decode;
     if (decode === undefined || impulse.holdsSentValue) return impulse.valueBy(neuron);
     // "as": the verdict is that of the neuron's codec.

@@ -1,4 +1,4 @@
-/** Writes and reads a schema as stores hold it, and checks one that comes from outside. */
+/** Writes and reads a schema as stores and messages hold it, and checks one that comes from outside. */
 
 import type { SchemaText } from "../codec/schema.ts";
 import { decodeUtf8, encodeUtf8 } from "../protocol/utf8.ts";
@@ -16,6 +16,15 @@ export function encodeSchemaRecord({
   descriptorSet,
 }: SchemaText): Uint8Array {
   return encodeUtf8(JSON.stringify({ notation, text, typeName, descriptorSet }));
+}
+
+/** The record that a message carries: with the sender's name, and in printable ASCII. */
+export function messageRecordOf(schema: SchemaText, sender: string | undefined): string {
+  const { notation, text, typeName, descriptorSet } = schema;
+  return JSON.stringify({ notation, text, typeName, descriptorSet, sender }).replace(
+    /[^ -~]/g,
+    (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
 }
 
 /** Undefined unless the bytes are the record of the schema with this id. */

@@ -7,10 +7,13 @@
  * | `loading` | the comparison's code loads | wait, and keep their place among the others |
  * | `searching` | the schema has been requested | wait |
  * | `late` | it has not come in a second | wait for a patient reader, and are unchecked for others |
- * | `unavailable` | it is withheld, or the search has ended | are unchecked, or refused by `strict` |
- * | `closed` | the plexus has closed first | are unchecked, or dropped by `strict` and `refuse` |
+ * | `unavailable` | the search has ended | are unchecked, or refused by `strict` |
+ * | `closed` | the plexus has closed first | are dropped |
  * | `judged` | there is a verdict | follow the verdict |
  */
+
+/** How long a patient reader waits for a schema. */
+export const schemaSearchMs = 10_000;
 
 export type SchemaState =
   | "new"

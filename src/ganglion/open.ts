@@ -61,7 +61,7 @@ type OpenableOf<Url extends string> = Url extends `${infer Scheme extends keyof 
  *   authenticate. `ca=FILE` names the certificate authority of the server, and `tls` requires TLS.
  *   `stream=NAME&service=NAME&from=all` sends and receives through a stream, which stores messages.
  *   With `waitForServer`, the promise stays pending until a server is reachable, instead of rejecting.
- *   On both brokers, `schemaBytesMax=N` limits the schema in the first message of a type.
+ *   On both brokers, `schemaBytesMax=N` limits the schema that a message carries.
  * - `ws://HOST:PORT/PATH`, `wss://…`: connects to a WebSocket server; see `WebSocketGanglion`. With
  *   `?bind` it is that server. Parameters: `tokenFile=FILE` and `ca=FILE`, and for a server
  *   `origins=ORIGIN,ORIGIN`, `hosts=HOST,HOST` and `cert=FILE&key=FILE`.

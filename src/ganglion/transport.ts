@@ -6,6 +6,9 @@ import { type ArrivalMetadata, Impulse } from "../core/impulse.ts";
 import { type Label, Origin } from "../core/impulse-id.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
+import { identityOf } from "../core/schema-identity.ts";
+import { messageRecordOf } from "../core/schema-record.ts";
+import { SentSchemas } from "../core/sent-schemas.ts";
 import { Synapse } from "../core/synapse.ts";
 import type { Talk } from "../core/talk.ts";
 import { isPattern, type TopicPattern, TopicSet } from "../core/topic.ts";
@@ -31,6 +34,8 @@ export class WireSynapse extends Synapse {
   mayBeBuffered = false;
   /** @internal Undefined for control messages. */
   unsent: UnsentMessages | undefined;
+  /** @internal Undefined while no present reader has had a schema from the transport itself. */
+  sentSchemas: SentSchemas | undefined;
   #topicBytes: Uint8Array | undefined;
 
   /** The topic in UTF-8, encoded on first use because receiving does not need it. */
@@ -55,6 +60,8 @@ export abstract class TransportGanglion<
   readonly external = true;
   protected readonly opening: Opening = new Opening(this);
   readonly #origin = new Origin();
+  /** True once it has sent a schema that it repeats only for a new reader. */
+  #sendsSchemasOnce = false;
   readonly #wantedByPlexus = new TopicSet();
   readonly #unsent = new UnsentMessages({
     queuedTopics: () =>
@@ -115,7 +122,30 @@ export abstract class TransportGanglion<
 
   protected override conduct(synapse: S, impulse: Impulse, patience: Patience): Wait {
     impulse.label = this.#origin.label(synapse.sequence++);
+    this.addSchemaIfDue(synapse, impulse);
     return this.#send(synapse, impulse, patience);
+  }
+
+  /** @internal For a message that no plexus has routed, and that therefore lacks its schema. */
+  protected addSchemaIfDue(synapse: S, impulse: Impulse): void {
+    const { schemaId, sentNeuron } = impulse;
+    if (schemaId === undefined) return;
+    const sent = (synapse.sentSchemas ??= new SentSchemas());
+    const { isShared } = this.plexusTalk;
+    if (!sent.isDue(impulse, isShared)) return;
+    this.#sendsSchemasOnce = !isShared;
+    const known = sentNeuron === undefined ? this.schemas.get(schemaId) : undefined;
+    const schema = sentNeuron === undefined ? known?.schema : identityOf(sentNeuron.codec).schema;
+    sent.add(impulse, schema && messageRecordOf(schema, known?.senderName));
+  }
+
+  /** @internal */
+  override readinessChanged(topic?: string): void {
+    if (this.#sendsSchemasOnce) {
+      const synapses = topic === undefined ? this.synapses.values() : [this.synapses.find(topic)];
+      for (const synapse of synapses) if (synapse !== undefined) synapse.sentSchemas = undefined;
+    }
+    super.readinessChanged(topic);
   }
 
   /** @internal True if the message was transmitted on this transport, so that no plexus has seen it. */
@@ -175,6 +205,7 @@ export abstract class TransportGanglion<
     if (typeof synapse === "string") {
       this.otherCounters.received += 1;
       this.otherCounters.bytesReceived += bytes.length;
+      if (notes !== undefined) this.schemas.receive(notes);
       this.droppedElsewhere(synapse, topic);
       return undefined;
     }
@@ -223,6 +254,7 @@ export abstract class TransportGanglion<
       this.synapses.find(topic) ??
       this.obtainPassing(topic, neuron);
     return {
+      schemas: this.schemas,
       synapseOf,
       checkSize: (impulse) => this.checkSize(synapseOf(impulse), impulse.bytes.length),
       sent: (impulse) => {
@@ -252,7 +284,10 @@ export abstract class TransportGanglion<
 
   #dispatch(synapse: S, impulse: Impulse): Wait {
     const junction = this.junction;
-    if (junction === undefined || !synapse.isWantedByPlexus) return this.#deliver(synapse, impulse);
+    if (junction === undefined || !synapse.isWantedByPlexus) {
+      this.schemas.receive(impulse);
+      return this.#deliver(synapse, impulse);
+    }
     synapse.entry ??= junction.entryOf(synapse.topic);
     const forwarded = junction.arrive(impulse, this, undefined, synapse.entry);
     return !synapse.hasReceptors

@@ -291,6 +291,9 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
     let forwarded: Wait;
     if (others.some((each) => each !== from) && label.hops < hopsMax) {
       const impulse = Impulse.ofBytes(topic, payload, this, label, metadata);
+      // A client cannot see that another one has subscribed, so the server repeats the schema.
+      this.schemas.receive(impulse);
+      this.addSchemaIfDue(synapse, impulse);
       const recipients = recipientsAmong(others, impulse).filter((each) => each !== from);
       forwarded = this.#offerTo(recipients, synapse, impulse, this.#forwardPatience)?.catch(
         () => {},

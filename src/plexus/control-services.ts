@@ -18,9 +18,7 @@ import { KeptValues } from "./kept/kept-values.ts";
 import type { LastValueCache } from "./kept/last-value-cache.ts";
 import { AnnounceScheduler } from "./network/announce-scheduler.ts";
 import { type NodeSources, nodeInfoOf } from "./network/node-info.ts";
-import type { PlexusSynapse } from "./plexus-synapse.ts";
 import { Judge } from "./schemas/judge.ts";
-import { receiveSchema } from "./schemas/received-schemas.ts";
 import { SchemaTable } from "./schemas/schema-table.ts";
 
 export { sendCloseNotices } from "./control/close-notice.ts";
@@ -33,14 +31,12 @@ export class ControlServices {
   readonly judge: Judge;
   readonly history: HistoryRouter;
   readonly announcer: AnnounceScheduler | undefined;
-  readonly #host: PlexusHost;
 
   /**
    * @param cache The kept values that this plexus has sent.
    * @param sources The data for its network description; undefined if the plexus is hidden.
    */
   constructor(host: PlexusHost, cache: LastValueCache, sources: NodeSources | undefined) {
-    this.#host = host;
     const router = new ControlRouter(host);
     this.router = router;
     this.announcer = sources && new AnnounceScheduler(nodeInfoOf(sources, cache.topics), router);
@@ -69,11 +65,6 @@ export class ControlServices {
   /** Whether another plexus subscribes to the description of this one. */
   get isObserved(): boolean {
     return this.router.hasSubscribers(networkTopic);
-  }
-
-  receiveSchema(synapse: PlexusSynapse, id: string, record: string, source?: Ganglion): void {
-    const attached = this.#host.ganglia().find(({ ganglion }) => ganglion === source);
-    receiveSchema(this.schemas, synapse, id, record, attached?.control?.isShared !== false);
   }
 
   /** Passes a call frame to the call router, and any other message to the control router. */

@@ -12,7 +12,8 @@ import type { PlexusHost } from "./host.ts";
 import type { LoopCheck } from "./loops/loop-check.ts";
 import type { PlexusSynapse } from "./plexus-synapse.ts";
 import type { Routes } from "./routes.ts";
-import { addSchemaIfFirst } from "./schemas/schemas-ahead.ts";
+import { receiveSchema } from "./schemas/received-schemas.ts";
+import { addSchemaIfDue } from "./schemas/schemas-ahead.ts";
 
 export class Forwarder {
   readonly #host: PlexusHost;
@@ -37,9 +38,7 @@ export class Forwarder {
     const junction = this.#host.junction();
     const { history } = synapse;
     history?.hold(impulse);
-    if (impulse.schemaRecord !== undefined) this.#host.receiveSchema(synapse, impulse);
-    else if (isOurs && (junction !== undefined || synapse.routes.leavesProcess))
-      addSchemaIfFirst(this.#host, synapse, impulse, from);
+    if (impulse.schemaRecord !== undefined) receiveSchema(this.#host, synapse, impulse);
     let wait: Wait;
     let taken = false;
     for (const attached of this.select(synapse.routes, synapse.topic, from)) {
@@ -63,6 +62,7 @@ export class Forwarder {
           if (impulse.source !== undefined) synapse.othersCount += 1;
           history?.hold(impulse);
         }
+        addSchemaIfDue(this.#host, synapse, impulse, from);
       }
       const own = patience?.dropsInOutage
         ? patienceInOutage(attached, synapse.topic, patience)
@@ -73,7 +73,7 @@ export class Forwarder {
       if (each !== undefined) {
         wait = joinWaits(wait, each);
         // A refused message has not taken the schema anywhere.
-        if (each instanceof TrackedRejection) synapse.schemasAhead = undefined;
+        if (each instanceof TrackedRejection) synapse.sentSchemas = undefined;
       }
       // Claim only now: a nested plexus without a receiver counts the message as dropped only if it
       // is unclaimed.
@@ -81,6 +81,7 @@ export class Forwarder {
     }
     if (junction !== undefined && junction !== from) {
       taken = true;
+      addSchemaIfDue(this.#host, synapse, impulse, from);
       wait = joinWaits(wait, junction.arrive(impulse, this.#host.plexus, patience));
     }
     return taken ? wait : "nobody";

@@ -31,7 +31,8 @@ export interface PlexusOptions extends GanglionOptions, StamperOptions {
   readonly store?: Store | undefined;
   /**
    * What this plexus reveals to programs that inspect the network (`plexo/network`): everything,
-   * everything but the schemas of its types, or nothing. Default: `full`.
+   * everything but the schemas of its types, or nothing. Default: `full`. The readers of a type
+   * always get its schema.
    */
   readonly visibility?: Visibility | undefined;
   /**

@@ -6,6 +6,7 @@ import { unproxiedError } from "../core/native-requests.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
 import { identityOf } from "../core/schema-identity.ts";
+import type { SentSchemas } from "../core/sent-schemas.ts";
 import type { Counts } from "../core/stats.ts";
 import { Synapse, type SynapseOwner } from "../core/synapse.ts";
 import { systemClock } from "../io/clock.ts";
@@ -66,8 +67,8 @@ export class PlexusSynapse extends Synapse {
   receivedSchemas: Map<string, SchemaText> | undefined;
   /** Increases when one of the three changes. */
   schemaRevision = 0;
-  /** The ids whose first message has been sent on the present routes. */
-  schemasAhead: Set<string> | undefined;
+  /** Undefined while no present reader has had a schema. */
+  sentSchemas: SentSchemas | undefined;
   /** In a bridge: when a request for a plexo responder last arrived. */
   calledMs: number | undefined = undefined;
   #hasReportedRequest = false;
@@ -85,7 +86,7 @@ export class PlexusSynapse extends Synapse {
   }
 
   setRoutes(routes: Routes): void {
-    if (routes.networks.length > this.routes.networks.length) this.schemasAhead = undefined;
+    if (routes.networks.length > this.routes.networks.length) this.sentSchemas = undefined;
     this.routes = routes;
   }
 

@@ -6,11 +6,14 @@ export class Routes {
   readonly ganglia: readonly AttachedGanglion[];
   /** The distinct networks that the external ones of these ganglia reach. */
   readonly networks: readonly Segment[];
+  /** True if one of the ganglia, such as that of a broker, cannot see a new reader. */
+  readonly isShared: boolean;
 
   constructor(ganglia: readonly AttachedGanglion[]) {
     this.ganglia = ganglia;
     const external = ganglia.filter(({ ganglion }) => ganglion.external);
     this.networks = [...new Set(external.map(({ network }) => network))];
+    this.isShared = external.some(({ control }) => control?.isShared === true);
   }
 
   /** True if one of the ganglia is external. */

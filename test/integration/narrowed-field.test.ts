@@ -19,9 +19,9 @@ test("explain has only a note until a value does not fit", async () => {
   const network = new Network(reader);
   onTestFinished(() => network.close());
   const incidents: string[] = [];
-  const marks: boolean[] = [];
+  const counts: number[] = [];
   reader.on("incident", ({ kind }) => incidents.push(kind));
-  reader.react(narrow, (_, { mismatch }) => void marks.push(mismatch !== undefined));
+  reader.react(narrow, ({ count }) => void counts.push(count));
   const [own, other] = await Promise.all(
     [narrow, wide].map(({ codec }) => loadSchema(codec.schema)),
   );
@@ -31,8 +31,8 @@ test("explain has only a note until a value does not fit", async () => {
 
   await writer.ready(wide);
   await writer.transmit(wide, { $typeName: "a.R", count: 5n });
-  await expect.poll(() => [marks, state()]).toEqual([[false], "note"]);
+  await expect.poll(() => [counts, state()]).toEqual([[5], "note"]);
   await writer.transmit(wide, { $typeName: "a.R", count: 2n ** 40n });
-  await expect.poll(() => [marks, state()]).toEqual([[false, true], "wrong"]);
-  expect(incidents).toEqual(["schema-mismatch"]);
+  await expect.poll(() => [counts, state()]).toEqual([[5], "wrong"]);
+  expect(incidents).toEqual(["schema-mismatch", "dropped"]);
 });

@@ -58,6 +58,7 @@ function scene() {
 }
 
 const mismatch = { isFresh: false, why: "mismatch" };
+const refused = { isFresh: false, why: "unreadable" };
 const mismatchIncident = { kind: "schema-mismatch", type: "T", message: "", lostCount: 0 };
 
 type Story = (it: ReturnType<typeof scene>, isWrong: boolean) => void;
@@ -66,22 +67,25 @@ const stories: Record<string, Story> = {
   "a value arrives as it was sent, with its key and unit"({ show }, isWrong) {
     show(2, 1, { unit: isWrong ? "°F" : "°C" });
   },
-  "a handler gets the right value, or sees the mismatch"(it, isWrong) {
-    it.byReader("handled", 1, { ...it.item(1), isMismatch: false });
+  "a handler gets the right value, and none with another meaning"(it, isWrong) {
+    it.byReader("handled", 1, it.item(1));
     it.sendInOtherUnit(2, 2);
-    it.byReader("handled", 2, { ...it.item(2), isMismatch: !isWrong });
+    if (isWrong) it.byReader("handled", 2, it.item(2));
   },
-  "a mismatch is real, and an incident reports it"(it, isWrong) {
-    it.sendInOtherUnit(2, 2);
-    it.show(3, 2, mismatch);
-    if (!isWrong) it.byReader("incident", 3, mismatchIncident);
+  "a reported mismatch is real"(it, isWrong) {
+    if (!isWrong) it.sendInOtherUnit(2, 2);
+    it.byReader("incident", 3, mismatchIncident);
   },
-  "a typed reader on a calm path shows a value with another meaning as a mismatch"(it, isWrong) {
+  "a typed reader on a calm path refuses a value with another meaning, and reports it"(
+    it,
+    isWrong,
+  ) {
     it.watch(0);
     it.sendInOtherUnit(2, 2);
-    it.show(2, 2, mismatch);
-    it.show(20.5, 2, { ...mismatch, why: isWrong ? "silent" : "mismatch" });
-    it.show(21, 2, mismatch);
+    it.byReader("incident", 2, mismatchIncident);
+    it.show(2, 1, refused);
+    it.show(20.5, 1, isWrong ? {} : refused);
+    it.show(21, 1, refused);
   },
   "a refused value never shows"({ send, show }, isWrong) {
     send(2, 2, isWrong ? "UsageError: too large" : "StoreError: the disk is full");
@@ -274,21 +278,16 @@ test("the brewery test judges a missing schema of a sender that has run for only
 });
 
 test.for([
-  ["behind a stall, with an incident", {}, 0],
-  ["on a calm path", { place: "another place" }, 1],
-  ["without an incident", { kind: "dropped" }, 1],
-  ["after the schema has arrived", { hasArrived: true }, 1],
-  ["long after the stall", { second: 40 }, 1],
-])("the brewery test judges an unchecked value %s", ([, facts, count]) => {
-  const { place = "sender", kind = "schema-unchecked", second = 3 } = facts;
-  const { history, byReader, sendInOtherUnit, show, item } = scene();
-  history.trouble(place, "stall", 2_000, 4_000);
+  ["without an incident", false, 1],
+  ["that shows as stale", true, 2],
+])("the brewery test notices a value with another meaning %s", ([, isReported, shownValue]) => {
+  const { history, byReader, sendInOtherUnit, show, watch } = scene();
+  watch(0);
   sendInOtherUnit(2, 2);
-  if (facts.hasArrived) show(2, 2, mismatch);
-  byReader("incident", 3, { kind, type: "T", message: "not available" });
-  byReader("handled", second, { ...item(2), isMismatch: false });
-  const check = checks["a handler gets the right value, or sees the mismatch"];
-  expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
+  show(2, shownValue, refused);
+  if (isReported) byReader("incident", 2, mismatchIncident);
+  const name = "a typed reader on a calm path refuses a value with another meaning, and reports it";
+  expect(runCheck(checks[name], truthOf(history, 60_000)).findings).not.toEqual([]);
 });
 
 test.for([
@@ -324,13 +323,11 @@ test.for([
 });
 
 test("the brewery test notices a mismatch of a value whose meaning has not changed", () => {
-  const { history, byReader, show, item } = scene();
+  const { history, byReader, show } = scene();
   byReader("incident", 2, mismatchIncident);
   show(2, 1, mismatch);
-  byReader("handled", 2, { ...item(1), isMismatch: true });
-  const countOf = (name) => runCheck(checks[name], truthOf(history, 60_000)).findings.length;
-  expect(countOf("a mismatch is real, and an incident reports it")).toBe(3);
-  expect(countOf("a handler gets the right value, or sees the mismatch")).toBe(1);
+  const { findings } = runCheck(checks["a reported mismatch is real"], truthOf(history, 60_000));
+  expect(findings).toHaveLength(2);
 });
 
 test.each(Object.keys(checks))("a run in which nothing happens does not show that %s", (name) => {

@@ -71,22 +71,29 @@ class Positive(Reading):
 
 
 async def test_an_unreadable_value_leaves_other_reasons_alone(server, client, remote, types):
-    class Fahrenheit(BaseModel):
-        tank: str
-        value: Annotated[float, Unit("°F")]
-
-    state = client.state(Neuron("Heat", types.namespace, Positive, keep="tank", mismatch=None))
-    outdated = Neuron("Heat", types.namespace, Fahrenheit, keep="tank")
-    await remote.transmit(outdated, Fahrenheit(tank="A", value=68))
-    await until(lambda: state.entry("A"))
-    for tank, value in [("A", -1), ("B", -1), ("C", 1)]:
+    state = client.state(Neuron("Heat", types.namespace, Positive, keep="tank"))
+    for tank, value in [("B", -1), ("C", 1)]:
         await client.transmit(types.heat, Reading(tank=tank, value=value))
     await until(lambda: state.fresh("C"))
     async with connect(server.url, token=TOKEN) as newer:
         await newer.transmit(types.heat, B)
         await until(lambda: state.fresh("B"))
     await until(lambda: state.entry("B").is_stale)
-    assert [state.entry(tank).stale for tank in "AB"] == ["mismatch", "closed"]
+    assert state.entry("B").stale == "closed"
+
+
+async def test_mismatch_none_refuses_another_unit(client, remote, types):
+    class Fahrenheit(BaseModel):
+        tank: str
+        value: Annotated[float, Unit("°F")]
+
+    state = client.state(Neuron("Heat", types.namespace, Reading, keep="tank", mismatch=None))
+    await remote.transmit(types.heat, A)
+    await until(lambda: state.fresh("A"))
+    outdated = Neuron("Heat", types.namespace, Fahrenheit, keep="tank")
+    await remote.transmit(outdated, Fahrenheit(tank="A", value=68))
+    await until(lambda: state.entry("A").is_stale)
+    assert state.entry("A").value == A
 
 
 async def test_the_last_value_counts_if_none_stays_fresh(server, client, remote, types):

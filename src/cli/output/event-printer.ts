@@ -67,7 +67,7 @@ export class EventPrinter {
       this.#reportUndecoded(
         topic,
         this.#options.isLive
-          ? "its sender does not provide the schema; check the option visibility there"
+          ? "its sender does not provide the schema"
           : "the recording does not have the schema of its sender",
       );
     } catch (cause) {

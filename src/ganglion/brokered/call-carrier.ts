@@ -68,6 +68,7 @@ const headersBytesMax = 256;
 
 /** @typeParam S The transport's per-topic state. */
 export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrier {
+  readonly mergesFrames = true;
   readonly direct: DirectRequests | undefined;
   readonly #parts: BrokeredCallsParts<S>;
   readonly #subscribedTopics = new Set<string>();
@@ -184,8 +185,10 @@ export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrie
    * Extracts the frames addressed to this peer from a received message, and passes them on.
    * @throws {PeerError} if the call mark is malformed.
    */
-  receive(topic: string, payload: Uint8Array, { call }: ArrivalMetadata): void {
+  receive(topic: string, payload: Uint8Array, metadata: ArrivalMetadata): void {
+    const { call } = metadata;
     if (call?.[0] !== callRoles.request) return;
+    this.#parts.host.schemas.receive(metadata);
     this.direct?.replicaOf(topic)?.observe(call);
     this.#receiveFrames(topic, payload, call);
   }

@@ -1,6 +1,7 @@
 /** Asks the server about the streams that capture a subject of core NATS. */
 import type { StreamConfig } from "@nats-io/jetstream";
 import { systemClock } from "../../io/clock.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { NatsLink } from "./link.ts";
 import type { ReplyInbox } from "./reply-inbox.ts";
 import { MessageSizeLimit } from "./stream/message-size-limit.ts";
@@ -18,12 +19,17 @@ interface StreamList {
 /** "JetStream system temporarily unavailable": a cluster has no leader, but its streams may work. */
 const unavailableCode = 10_008;
 const replyMsMax = 1_000;
+const renewalMs = 10_000;
+const validMs = 60_000;
+const knownMax = 16_384;
 
 /** Finds the size limit of a capturing stream, which drops a longer message without an error. */
 export class CaptureLimits {
   readonly #link: NatsLink;
   readonly #replies: ReplyInbox;
   readonly #pending = new Set<(bytesMax: number) => void>();
+  /** By subject and schema id. */
+  readonly #known = new Map<string, { readonly bytesMax: number; atMs: number }>();
   #isDenied = false;
 
   constructor(link: NatsLink, replies: ReplyInbox) {
@@ -37,15 +43,35 @@ export class CaptureLimits {
   }
 
   /**
-   * Caches nothing, because a stream can change at any time.
+   * The limit for a message that repeats a schema; undefined if `find` must ask the server first.
+   * Renews an older result in the background, because a stream can change at any time.
+   */
+  recent(subject: string, schemaId: string | undefined): number | undefined {
+    const known = this.#known.get(`${subject} ${schemaId}`);
+    const nowMs = systemClock.nowMs();
+    if (known === undefined || nowMs - known.atMs > validMs) {
+      // The message that asks has the schema, so those that follow it meanwhile go without.
+      this.#known.set(`${subject} ${schemaId}`, { bytesMax: 0, atMs: nowMs });
+      return undefined;
+    }
+    if (nowMs - known.atMs > renewalMs) {
+      known.atMs = nowMs;
+      this.find(subject, schemaId, () => {});
+    }
+    return known.bytesMax;
+  }
+
+  /**
    * @param found Gets the limit of headers and payload. That is 0 if JetStream is unavailable, and
    *   infinite if this user may not list streams.
    */
-  find(subject: string, found: (bytesMax: number) => void): void {
+  find(subject: string, schemaId: string | undefined, found: (bytesMax: number) => void): void {
     const settle = (bytesMax: number): void => {
       end();
       timer.cancel();
       this.#pending.delete(settle);
+      this.#known.set(`${subject} ${schemaId}`, { bytesMax, atMs: systemClock.nowMs() });
+      evictOldest(this.#known, knownMax);
       found(bytesMax);
     };
     const end = listStreams(this.#replies, subject, (streams) => {
@@ -66,6 +92,7 @@ export class CaptureLimits {
   disconnected(): void {
     this.#isDenied = false;
     for (const settle of this.#pending) settle(0);
+    this.#known.clear();
   }
 }
 

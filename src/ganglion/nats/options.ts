@@ -144,7 +144,7 @@ export interface NatsOptions extends GanglionOptions, NatsCredentials {
    */
   readonly queueBytesMax?: number | undefined;
   /**
-   * The most bytes that a schema may take in a type's first message; readers fetch a longer one. Set it
+   * The most bytes that a schema may take in a message; readers fetch a longer one. Set it
    * for a size limit that plexo cannot learn, such as that of a stream that this user may not list.
    * With 0, no message has a schema. Default: no limit.
    */

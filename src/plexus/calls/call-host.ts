@@ -1,9 +1,9 @@
 /** What the call router needs from its plexus. */
 
 import type { Ganglion, Junction } from "../../core/ganglion.ts";
-import type { Impulse } from "../../core/impulse.ts";
 import type { Origin } from "../../core/impulse-id.ts";
 import type { Incident } from "../../core/incident.ts";
+import type { KnownSchemas } from "../../core/known-schemas.ts";
 import type { Patience } from "../../core/queue.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
@@ -13,10 +13,9 @@ export interface CallHost {
   readonly origin: Origin;
   /** The name that subscribers see with its kept values; undefined if the plexus is hidden. */
   readonly senderName: string | undefined;
-  /** False if its visibility withholds its schemas. */
+  /** False if its visibility keeps schemas out of its description. */
   readonly announcesSchemas: boolean;
-  /** Takes the `schemaRecord` of a message, before a reader gets the message. */
-  receiveSchema(synapse: PlexusSynapse, impulse: Impulse): void;
+  readonly schemas: KnownSchemas;
   ganglia(): readonly AttachedGanglion[];
   /** The link to the parent plexus, if there is one. */
   junction(): Junction | undefined;

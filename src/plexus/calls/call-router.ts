@@ -25,6 +25,7 @@ import type { Wait } from "../../util/waiting/wait.ts";
 import { ClientChannel, type ControlChannel } from "../control/channel.ts";
 import { defer } from "../defer.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
+import { receiveSchema } from "../schemas/received-schemas.ts";
 import type { CallHost } from "./call-host.ts";
 import { type Hop, NextHop, permissionTopicOf } from "./next-hop.ts";
 import { publishCopies } from "./subscriber-copies.ts";
@@ -127,7 +128,7 @@ export class CallRouter {
     }
     let wait: Wait;
     if ((frame.kind === "request" || frame.kind === "reply") && frame.message !== undefined) {
-      if (synapse !== undefined) this.#host.receiveSchema(synapse, frame.message);
+      if (synapse !== undefined) receiveSchema(this.#host, synapse, frame.message);
       wait = back.carrier.received(frame.message)?.catch(() => {});
       if (synapse?.isNew(frame.message, this.#host.origin) === true) {
         synapse.noteCall(frame.message);

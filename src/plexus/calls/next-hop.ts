@@ -34,8 +34,8 @@ const queueBytesMax = 64 * 1024 * 1024;
 /** The estimated memory overhead of a queued frame. */
 const frameByteCount = 256;
 
-/** All responders there receive all frames of an `askAll`, so only one of those has the schema. */
-const withSchemaOnSharedMedium = new WeakSet<Impulse>();
+/** Where all frames of an `askAll` share one message, further responders take the schema from that message. */
+const withSchemaInFrame = new WeakSet<Impulse>();
 
 export class NextHop implements Hop {
   readonly channel: ControlChannel;
@@ -118,12 +118,15 @@ export class NextHop implements Hop {
   #recordIfFirst(address: CallAddress, impulse: Impulse): string | undefined {
     const { schemaId } = impulse;
     if (this.#sentSchemaIds.get(address) === schemaId) return undefined;
-    if (this.channel.isShared) {
-      if (withSchemaOnSharedMedium.has(impulse)) return undefined;
-      withSchemaOnSharedMedium.add(impulse);
-    }
     this.#sentSchemaIds.set(address, schemaId);
-    return schemaRecordOf(this.#host, impulse);
+    const record = schemaRecordOf(this.#host, impulse, true);
+    if (record === undefined || this.carrier.mergesFrames !== true) return record;
+    if (withSchemaInFrame.has(impulse)) {
+      impulse.addSchemaRecord(record);
+      return undefined;
+    }
+    withSchemaInFrame.add(impulse);
+    return record;
   }
 
   #withSchema(

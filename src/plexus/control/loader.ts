@@ -4,9 +4,7 @@
  */
 
 import type { Ganglion, Junction } from "../../core/ganglion.ts";
-import type { Impulse } from "../../core/impulse.ts";
 import { dropIncident, failureIncident } from "../../core/incident.ts";
-import { isOtherSchema } from "../../core/schema-identity.ts";
 import type { Talk } from "../../core/talk.ts";
 import { background, nextRealTask, systemClock } from "../../io/clock.ts";
 import { ClosedError } from "../../util/errors.ts";
@@ -42,7 +40,6 @@ interface LoadedModule {
 interface LoadedServices {
   readonly router: ControlRouter;
   readonly isObserved: boolean;
-  receiveSchema(synapse: PlexusSynapse, id: string, record: string, source?: Ganglion): void;
   receive(
     message: Uint8Array,
     from: Ganglion | undefined,
@@ -140,20 +137,6 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
       (services) => void services.receive(copy, from, peer, topic),
     );
     return undefined;
-  }
-
-  /** See `CallHost`. The code is loaded for it only if a neuron here may have another schema. */
-  receiveSchema(
-    synapse: PlexusSynapse,
-    { schemaId: id, schemaRecord: record, source }: Impulse,
-  ): void {
-    if (id === undefined || record === undefined) return;
-    const receive = (services: Services): void =>
-      services.receiveSchema(synapse, id, record, source);
-    const { neuron, otherCodecs } = synapse;
-    if (this.services !== undefined) receive(this.services);
-    else if (this.#loading !== undefined || otherCodecs || (neuron && isOtherSchema(neuron, id)))
-      this.#holdUntilLoaded(record.length, receive);
   }
 
   #holdUntilLoaded(byteCount: number, action: (services: Services) => void): void {

@@ -1,18 +1,14 @@
 /** The values of a replica as a reactant with `kept` gets them. */
 
-import type { Obstacle } from "../../codec/schema.ts";
 import { Impulse } from "../../core/impulse.ts";
 import { originOfText } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
-import { refusesMismatch } from "../../core/schema-check.ts";
 import type { Synapse } from "../../core/synapse.ts";
-import { earliestOf } from "../../protocol/kept/key-decision.ts";
 import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
 import type { Expiry } from "./expiry.ts";
 import type { ReactantSource } from "./kept-reactant.ts";
 import type { ServerValues } from "./server-values.ts";
-import { ValueSchema } from "./value-schema.ts";
 
 type Value = ViewedValue<unknown>;
 
@@ -42,22 +38,12 @@ export function reactantSourceOf(
     start: checkingOwn,
     valuesOf: (key) => expiry.all(key),
     storedOf: (key) => stored.byKey.get(key),
-    isUsable: (value) => !value.isStale || isOnlyMarked(neuron, value),
+    isUsable: (value) => !value.isStale,
     isOwn: ({ sender }) => sender === ownId,
     isDisputed: ({ key, sender }) =>
       sender !== undefined && view.conflicts?.isDisputed(key, sender) === true,
     impulseOf: (value) => impulseOf(neuron, value),
   };
-}
-
-/** Handlers get a value with another meaning, as they get its message. */
-function isOnlyMarked(neuron: Neuron, value: Value): boolean {
-  if (refusesMismatch(neuron) || mismatchOf(value) === undefined) return false;
-  return earliestOf({ ...value.doubts, mismatch: undefined }) === undefined;
-}
-
-function mismatchOf({ details: { otherSchema } }: Value): Obstacle | undefined {
-  return otherSchema instanceof ValueSchema ? otherSchema.mismatch : undefined;
 }
 
 function impulseOf(neuron: Neuron, viewed: Value): Impulse {
@@ -67,7 +53,6 @@ function impulseOf(neuron: Neuron, viewed: Value): Impulse {
     key: neuron.hasKeys ? key : undefined,
     sentAtMs: details.sentAtMs,
     version,
-    mismatch: mismatchOf(viewed),
   });
   if (sender !== undefined) impulse.label = { ...originOfText(sender), sequence, hops: 0 };
   return impulse;

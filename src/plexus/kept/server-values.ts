@@ -247,12 +247,9 @@ export class ServerValues {
       this.#owner.unusable(key, impulse);
       return;
     }
-    const mismatch = this.#owner.checkOf(impulse.schemaId)?.mismatchOf(impulse);
-    const reason = mismatch === undefined ? "restored" : "mismatch";
-    const stale = { reason, sinceMs: storedAt.getTime() } as const;
+    const stale = { reason: "restored", sinceMs: storedAt.getTime() } as const;
     const entry = { key, ...decoded, sender: id?.sender, isStale: true, stale };
-    const details = { sentAtMs, schemaId: impulse.schemaId, isStored: mismatch && true };
-    const value = { ...entry, details, impulse: mismatch ? impulse.copy(mismatch) : impulse };
+    const value = { ...entry, details: { sentAtMs, schemaId: impulse.schemaId }, impulse };
     this.#hasHadValue = true;
     this.byKey.set(key, value);
     if (view.all(key).length > 0) this.#hide(value);

@@ -1,13 +1,11 @@
 /** What a replica remembers about a value that is a mismatch, or that it has read unchecked. */
 
-import type { Obstacle } from "../../codec/schema.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import type { SchemaCheck } from "../../core/schema-check.ts";
 import type { OtherSchema, SchemaDoubt } from "../../protocol/kept/viewed-value.ts";
 
 export class ValueSchema implements OtherSchema {
   doubt: SchemaDoubt | undefined;
-  mismatch: Obstacle | undefined;
   readonly #check: SchemaCheck;
   /** The message, until there is a verdict, which may depend on its payload. */
   #unchecked: Impulse | undefined;
@@ -20,9 +18,7 @@ export class ValueSchema implements OtherSchema {
 
   private constructor(check: SchemaCheck, impulse: Impulse) {
     this.#check = check;
-    this.mismatch = check.mismatchOf(impulse);
-    if (this.mismatch === undefined) this.#unchecked = impulse.copy();
-    else this.doubt = "mismatch";
+    this.#unchecked = check.state === "judged" ? impulse : impulse.copy();
     this.update();
   }
 
@@ -33,9 +29,9 @@ export class ValueSchema implements OtherSchema {
       this.doubt = check.state === "unavailable" ? undefined : "delayed";
       return;
     }
-    this.mismatch = check.mismatchOf(this.#unchecked);
+    const mismatch = check.mismatchOf(this.#unchecked);
     this.#unchecked = undefined;
     // Without the writer's schema, the value may have been misread.
-    this.doubt = this.mismatch || check.needsWriterSchema ? "mismatch" : undefined;
+    this.doubt = mismatch || check.needsWriterSchema ? "mismatch" : undefined;
   }
 }

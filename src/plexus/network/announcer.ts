@@ -170,7 +170,6 @@ export class Announcer {
       ...this.#info.node(),
       typeCount: this.#typeCount,
       isPartial: this.#isPartial || undefined,
-      withholdsSchemas: !this.#info.announcesSchemas || undefined,
       hasOldCounts: !this.isCounting || undefined,
     } as const;
     const text = JSON.stringify(node);

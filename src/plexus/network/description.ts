@@ -44,8 +44,6 @@ export interface NodeDescription {
   readonly wallClockMs?: number | undefined;
   /** True while it is still serializing its schemas. */
   readonly isPartial?: boolean | undefined;
-  /** True if it announces no schemas, so that a subscriber need not expect one. */
-  readonly withholdsSchemas?: boolean | undefined;
   /** True while no observer wants counters. Its troubles and the counts of its types are then old. */
   readonly hasOldCounts?: boolean | undefined;
 }
@@ -259,7 +257,6 @@ const nodeChecks: Checks<NodeDescription> = {
   clockMs: optional(isNumber),
   wallClockMs: optional(isTime),
   isPartial: optional(isFlag),
-  withholdsSchemas: optional(isFlag),
   hasOldCounts: optional(isFlag),
 };
 

@@ -12,7 +12,7 @@ import type { Wait } from "../../util/waiting/wait.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
-import { addSchemaIfFirst } from "../schemas/schemas-ahead.ts";
+import { addSchemaIfDue } from "../schemas/schemas-ahead.ts";
 import { isOfferPending } from "./pending-offers.ts";
 
 export class RequestHost {
@@ -64,7 +64,7 @@ export class RequestHost {
   identify(synapse: PlexusSynapse, impulse: Impulse): void {
     if (synapse.kept !== undefined) this.#host.keep(synapse, impulse);
     impulse.label ??= this.#host.origin.label(synapse.sequence++);
-    addSchemaIfFirst(this.#host, synapse, impulse);
+    addSchemaIfDue(this.#host, synapse, impulse);
   }
 
   /** Sends a message with an id to all its subscribers. @throws as `transmit` does. */

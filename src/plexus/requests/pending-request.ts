@@ -136,7 +136,7 @@ export class PendingRequest {
     const { asked, answered } = this.question;
     let value: unknown;
     try {
-      value = check ? check.read(answered, message, true) : message.valueBy(answered);
+      value = check ? check.read(answered, message) : message.valueBy(answered);
     } catch (cause) {
       this.#owner.replySynapse.unreadableOnce(answered, message, cause);
       leg.cancel();

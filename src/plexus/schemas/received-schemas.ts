@@ -1,32 +1,24 @@
-/** Takes the schema from a sender's first message; see `schemas-ahead.ts`. */
+/** Takes the schema from a message; see `core/sent-schemas.ts`. */
 
+import type { Impulse } from "../../core/impulse.ts";
 import { isOtherSchema } from "../../core/schema-identity.ts";
-import { parseSchemaRecord } from "../../core/schema-record.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import type { CallHost } from "../calls/call-host.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
-import type { SchemaTable } from "./schema-table.ts";
 
 /** How many schemas of other senders a subscriber announces for one topic. */
 const announcedMax = 2;
 
-/**
- * Ignores a record that is malformed or has another id, so that the table looks for the real schema.
- * @param mayHaveGroups False if it has come over a direct connection, such as that of an untrusted client.
- */
-export function receiveSchema(
-  table: SchemaTable,
-  synapse: PlexusSynapse,
-  id: string,
-  record: string,
-  mayHaveGroups: boolean,
-): void {
-  const given = parseSchemaRecord(record);
-  const { sender } = given ?? {};
-  const schema = table.add(id, given, typeof sender === "string" ? sender : undefined);
+/** Call it before a reader gets the message. */
+export function receiveSchema(host: CallHost, synapse: PlexusSynapse, impulse: Impulse): void {
+  const schema = host.schemas.receive(impulse);
   const { neuron } = synapse;
+  const { schemaId: id, source } = impulse;
   if (schema === undefined || neuron === undefined || !isOtherSchema(neuron, id)) return;
-  // Only one member of a group gets the first message. The others fetch the schema from that member.
-  if (!mayHaveGroups) return;
+  // Only one member of a group gets the message. The others can fetch the schema from that member.
+  // A direct connection, such as that of an untrusted client, has no groups.
+  const attached = host.ganglia().find(({ ganglion }) => ganglion === source);
+  if (attached?.control?.isShared === false) return;
   synapse.receivedSchemas ??= new Map();
   if (synapse.receivedSchemas.has(id)) return;
   evictOldest(synapse.receivedSchemas.set(id, schema), announcedMax);

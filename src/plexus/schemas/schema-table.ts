@@ -1,12 +1,12 @@
 /**
- * Maps ids to schemas, for all readers of a plexus. It looks for a missing schema in this plexus, in
+ * Finds the schemas that have not come with a message, for all readers of a plexus: in this plexus, in
  * the descriptions of the others, and on servers. It follows the descriptions only while it lacks one.
  */
 
 import type { SchemaText } from "../../codec/schema.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { identityOf } from "../../core/schema-identity.ts";
-import { lengthOfSchema, verifiedSchema } from "../../core/schema-record.ts";
+import { schemaSearchMs } from "../../core/schema-state.ts";
 import type { StateSource } from "../../core/state.ts";
 import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
@@ -28,21 +28,12 @@ export const schemaWaitMs = 1_000;
 /** Times are counted in steps, so that a process that was too busy to read the schema does not use them up. */
 const waitStepMs = 50;
 const searchStepMs = 500;
-/** A search lasts this long. A later message starts another, after a pause that doubles each time. */
-const searchMs = 10_000;
+/** After a search, a later message starts another, after a pause that doubles each time. */
 const pauseMsMax = 3_600_000;
 /** Beyond this many searches at a time, a further schema counts as unavailable until one has ended. */
 const searchesMax = 1_024;
-/** The limits of the table, in schemas and in characters. The oldest schema goes first. */
-const countMax = 16_384;
-const lengthTotalMax = 16 * 2 ** 20;
-/** A sender chooses its name. */
-const nameLengthMax = 256;
-
-interface Entry {
-  readonly schema: SchemaText;
-  senderName: string | undefined;
-}
+/** Beyond this, the oldest missing schema is forgotten. */
+const lacksMax = 16_384;
 
 /** A schema that is missing. */
 interface Lack {
@@ -55,7 +46,7 @@ interface Lack {
   /** A promise for `schemaWaitMs`. */
   wait: Wait;
   readonly endWait: () => void;
-  /** A promise until the first search has ended, or the sender has said that it withholds its schemas. */
+  /** A promise until the first search has ended. */
   expected: Wait;
   readonly stopExpecting: () => void;
   /** Set during a search. */
@@ -69,8 +60,6 @@ export class SchemaTable implements ControlHandler {
   readonly #host: PlexusHost;
   readonly #router: ControlRouter;
   readonly #kept: KeptValues;
-  readonly #schemas = new Map<string, Entry>();
-  #lengthTotal = 0;
   /** By topic and id. */
   readonly #lacks = new Map<string, Lack>();
   readonly #searches = new Set<Lack>();
@@ -80,6 +69,9 @@ export class SchemaTable implements ControlHandler {
     this.#host = host;
     this.#router = router;
     this.#kept = kept;
+    host.schemas.added = (id, schema) => {
+      for (const lack of [...this.#lacks.values()]) if (lack.id === id) this.#found(lack, schema);
+    };
   }
 
   /** True once it looks for no more schemas. */
@@ -89,12 +81,12 @@ export class SchemaTable implements ControlHandler {
 
   /** The same object for as long as the table has the schema. */
   get(id: string): SchemaText | undefined {
-    return this.#schemas.get(id)?.schema;
+    return this.#host.schemas.get(id)?.schema;
   }
 
   /** The name of this sender if it is known, or else that of the last one that has sent the schema. */
   senderNameOf(id: string, sender: string | undefined): string | undefined {
-    return this.#nodeOf(sender)?.name ?? this.#schemas.get(id)?.senderName;
+    return this.#nodeOf(sender)?.name ?? this.#host.schemas.get(id)?.senderName;
   }
 
   /**
@@ -102,23 +94,7 @@ export class SchemaTable implements ControlHandler {
    * @returns Undefined if it is malformed or too large, or does not have this id.
    */
   add(id: string, given: unknown, senderName?: string): SchemaText | undefined {
-    const known = this.#schemas.get(id);
-    const name = senderName?.slice(0, nameLengthMax) ?? known?.senderName;
-    if (known !== undefined) {
-      known.senderName = name;
-      return known.schema;
-    }
-    const schema = verifiedSchema(id, given);
-    if (schema === undefined) return undefined;
-    this.#schemas.set(id, { schema, senderName: name });
-    this.#lengthTotal += lengthOfSchema(schema);
-    for (const [oldId, old] of this.#schemas) {
-      if (this.#schemas.size <= countMax && this.#lengthTotal <= lengthTotalMax) break;
-      this.#schemas.delete(oldId);
-      this.#lengthTotal -= lengthOfSchema(old.schema);
-    }
-    for (const lack of [...this.#lacks.values()]) if (lack.id === id) this.#found(lack, schema);
-    return schema;
+    return this.#host.schemas.add(id, given, senderName);
   }
 
   /**
@@ -128,7 +104,7 @@ export class SchemaTable implements ControlHandler {
    * @returns A promise if the caller should wait before it calls `get`. It never rejects.
    */
   find(topic: string, id: string, found?: (schema: SchemaText) => void, sender?: string): Wait {
-    if (this.#schemas.has(id) || this.#host.isClosing()) return undefined;
+    if (this.get(id) !== undefined || this.#host.isClosing()) return undefined;
     const lack = this.#lacks.get(`${topic} ${id}`) ?? this.#noteLack(topic, id);
     if (lack === undefined) return undefined;
     if (found !== undefined) lack.listeners.add(found);
@@ -149,7 +125,7 @@ export class SchemaTable implements ControlHandler {
       void this.find(topic, id, resolve);
       const known = this.get(id);
       if (known !== undefined) resolve(known);
-      else background.startTimer(searchMs, () => resolve(undefined));
+      else background.startTimer(schemaSearchMs, () => resolve(undefined));
     });
   }
 
@@ -194,12 +170,12 @@ export class SchemaTable implements ControlHandler {
         expecting.open();
       },
       timer: undefined,
-      pauseMs: searchMs,
+      pauseMs: schemaSearchMs,
       nextSearchMs: 0,
       listeners: new Set(),
     };
     this.#lacks.set(`${topic} ${id}`, lack);
-    evictOldest(this.#lacks, countMax);
+    evictOldest(this.#lacks, lacksMax);
     return lack;
   }
 
@@ -208,14 +184,13 @@ export class SchemaTable implements ControlHandler {
     lack.sender = sender;
     const searchFor = (leftMs: number): void => {
       lack.timer = background.startTimer(searchStepMs, () => {
-        if (this.#nodeOf(sender)?.withholdsSchemas) lack.stopExpecting();
         if (leftMs > searchStepMs) return searchFor(leftMs - searchStepMs);
         lack.nextSearchMs = systemClock.nowMs() + lack.pauseMs;
         lack.pauseMs = Math.min(2 * lack.pauseMs, pauseMsMax);
         this.#endSearch(lack);
       });
     };
-    searchFor(searchMs);
+    searchFor(schemaSearchMs);
     this.#readServers(lack);
     // Behind a broker, a new sender has missed an earlier subscription.
     const { name: topic } = networkNeuron;

@@ -5,14 +5,13 @@ import { identityOf } from "../../core/schema-identity.ts";
 import type { PlexusHost } from "../host.ts";
 import type { Control } from "../internals.ts";
 
-/** Returns undefined if the schema is withheld or unknown. */
+/** Returns undefined if the schema is unknown. */
 export function schemaToStore(
   host: PlexusHost,
   control: Control,
   impulse: Impulse,
 ): SchemaText | Promise<SchemaText | undefined> | undefined {
   const isOwn = impulse.label === undefined || host.origin.isOriginOf(impulse.label);
-  if (isOwn && !host.announcesSchemas && impulse.source === undefined) return undefined;
   if (isOwn && impulse.sentNeuron) return identityOf(impulse.sentNeuron.codec).schema;
   return control.load().then(({ schemas }) => schemas.obtain(impulse));
 }

@@ -1,55 +1,41 @@
-/**
- * Puts a type's schema into the metadata of its first message, ahead of the payload. The schema so takes
- * the path and the permissions of its type, and a reader needs no reply from a sender that may have exited.
- */
+/** Chooses the schema record that a message of a plexus carries; `core/sent-schemas.ts` decides when. */
 
 import type { Ganglion, Junction } from "../../core/ganglion.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { identityOf } from "../../core/schema-identity.ts";
-import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { messageRecordOf } from "../../core/schema-record.ts";
+import { SentSchemas } from "../../core/sent-schemas.ts";
 import type { CallHost } from "../calls/call-host.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 
-/** How many schemas of one topic are remembered as sent. */
-const sentIdsMax = 16;
-
-/**
- * The schema of a message of this process, with the sender's name, as JSON in printable ASCII.
- * Undefined if the plexus withholds its schemas, or the message has none.
- */
+/** The record of a schema that this plexus sends, or else has met; undefined if it knows none. */
 export function schemaRecordOf(
   host: CallHost,
-  { topic, sentNeuron, schemaId }: Impulse,
+  { topic, sentNeuron, schemaId }: Pick<Impulse, "topic" | "sentNeuron" | "schemaId">,
+  isOwn: boolean,
 ): string | undefined {
-  if (!host.announcesSchemas || schemaId === undefined) return undefined;
+  if (schemaId === undefined) return undefined;
+  const known = host.schemas.get(schemaId);
   const schema =
     (sentNeuron && identityOf(sentNeuron.codec).schema) ??
-    host.findSynapse(topic)?.servedSchemas?.get(schemaId);
-  if (schema === undefined) return undefined;
-  const { notation, text, typeName, descriptorSet } = schema;
-  const json = JSON.stringify({ notation, text, typeName, descriptorSet, sender: host.senderName });
-  return json.replace(
-    /[^ -~]/g,
-    (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+    host.findSynapse(topic)?.servedSchemas?.get(schemaId) ??
+    known?.schema;
+  return schema && messageRecordOf(schema, isOwn ? host.senderName : known?.senderName);
 }
 
 /**
- * Adds its schema to a message of this process, if it is the first with that schema.
+ * Adds its schema to a message that leaves this plexus, unless all readers have had it.
  * @param from Where the message has entered this plexus; undefined if it was transmitted here.
  */
-export function addSchemaIfFirst(
+export function addSchemaIfDue(
   host: CallHost,
   synapse: PlexusSynapse,
   impulse: Impulse,
   from?: Ganglion | Junction,
 ): void {
-  const { schemaId } = impulse;
-  if (schemaId === undefined || synapse.schemasAhead?.has(schemaId) === true) return;
-  // The visibility of the plexus that has transmitted the message decides.
-  if (from !== undefined && "arrive" in from) return;
-  synapse.schemasAhead ??= new Set();
-  evictOldest(synapse.schemasAhead.add(schemaId), sentIdsMax);
-  const record = schemaRecordOf(host, impulse);
-  if (record !== undefined) impulse.addSchemaRecord(record);
+  if (impulse.schemaId === undefined) return;
+  const sent = (synapse.sentSchemas ??= new SentSchemas());
+  if (!sent.isDue(impulse, synapse.routes.isShared, from)) return;
+  const isOwn = impulse.source === undefined && !(from !== undefined && "arrive" in from);
+  sent.add(impulse, impulse.schemaRecord ?? schemaRecordOf(host, impulse, isOwn), from);
 }

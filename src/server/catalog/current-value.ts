@@ -37,12 +37,8 @@ export class Candidate {
 export type ValueStatus = Omit<Candidate, "entry">;
 
 /** @param isLate See `Verdicts.isLate`. */
-export function doubtOf(
-  { payload, mismatch, incident }: Reading,
-  isLate: boolean,
-): Candidate["doubt"] {
+export function doubtOf({ payload, incident }: Reading, isLate: boolean): Candidate["doubt"] {
   if (payload === undefined) return incident?.kind === "schema-mismatch" ? "refused" : "unreadable";
-  if (mismatch) return "mismatch";
   return isLate ? "delayed" : undefined;
 }
 

@@ -15,10 +15,10 @@ export async function objectionTo(
   const schemaId = details?.schemaId;
   if (schema === undefined || schemaId === readerId) return undefined;
   await verdicts.wait({ sender, schemaId }, true);
-  const { payload, mismatch, incident } = verdicts.readKept(value, schemaId);
+  const { payload, incident } = verdicts.readKept(value, schemaId);
   const misfit = await type.misfitOf(payload ?? value, schema);
   if (misfit !== undefined) return misfit;
-  if (incident === undefined || (payload !== undefined && !mismatch)) return undefined;
+  if (incident === undefined || payload !== undefined) return undefined;
   const reason = incident.message
     .replace(/^.*?: (?=at \/|the unit)/, "")
     .replaceAll("for the writer", "in the stored value")

@@ -34,11 +34,11 @@ export function sendInitialValues(
 }
 
 export function sendKept(value: Judged, feed: MessageFeed, subscriber: Subscriber): void {
-  const { entry, payload, mismatch, incident } = value;
+  const { entry, payload, incident } = value;
   const { key, sender, details } = entry;
   const members = { sender, key: key || undefined, sentAtMs: details?.sentAtMs };
   subscriber.output.report(incident);
-  if (payload !== undefined) subscriber.offer(feed.tailOf(payload, members, mismatch));
+  if (payload !== undefined) subscriber.offer(feed.tailOf(payload, members));
   else if (incident === undefined) subscriber.miss();
 }
 

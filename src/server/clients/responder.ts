@@ -194,7 +194,7 @@ export class Responder {
       throw withheld("its key is unreadable");
     const verdicts = await hub.verdictsOf(type);
     await verdicts.wait({ schemaId, sender });
-    const { payload, incident } = verdicts.read(sent, schemaId, true);
+    const { payload, incident } = verdicts.read(sent, schemaId);
     output.report(incident && withOrigin(incident, { sender }, undefined));
     if (payload === undefined) throw withheld(incident?.message);
     return payload;

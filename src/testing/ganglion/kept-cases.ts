@@ -38,9 +38,11 @@ export const keptCases: readonly GanglionCase[] = [
       const [Celsius, Fahrenheit] = [temperatureIn("°C"), temperatureIn("°F")];
       const state = panel.state(Celsius);
       await state.ready;
-      await probe.transmit(Fahrenheit, 68);
+      await probe.transmit(Celsius, 20);
       await untilChanged(state, () => state.entry() !== undefined);
-      assert.equal(state.entry()?.stale?.reason, "mismatch");
+      await probe.transmit(Fahrenheit, 68);
+      await untilChanged(state, () => state.entry()?.isStale === true);
+      assert.equal(state.entry()?.value, 20);
       assert.ok(incidents.includes("schema-mismatch"));
       state.close();
     },

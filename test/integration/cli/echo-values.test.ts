@@ -13,6 +13,7 @@ import { PubSubGanglion } from "plexo/pubsub";
 import { afterEach, beforeAll, expect, test } from "vitest";
 import { Place } from "../../support/capnp/specimen.capnp.ts";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
+import { ignoreSchemasInMessages } from "../../support/missing-schemas.ts";
 import { readingSchema } from "../../support/protobuf/shared-imports.ts";
 import { Colour, SpecimenSchema } from "../../support/protobuf/specimen_pb.ts";
 
@@ -186,7 +187,8 @@ test("what a sender with two schemas sends is read by the one that encoded it", 
   expect(stderr).not.toContain("printed as bytes");
 });
 
-test("without a schema the bytes are printed, and once for each topic what would help", async () => {
+test("without a schema the bytes are printed, and the reason once for each topic", async () => {
+  ignoreSchemasInMessages();
   const { sender, peer } = await openSender({ visibility: "no-schemas" });
   const args = ["--via", `pubsub://?peers=${peer}`, "-n", "2"];
   const Reading = new Neuron("Reading", brewery, protobufCodec(SpecimenSchema));

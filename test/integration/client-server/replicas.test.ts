@@ -25,7 +25,7 @@ test("a value with another unit than the declared one is a mismatch for every re
   const { join, page, call, events, read } = await startBoth([Celsius]);
   await join().transmit(Fahrenheit, { tank: "A", value: 68 });
   await join().transmit(Celsius, { tank: "B", value: 20 });
-  await page.line({ id: await page.state(page.declare(Celsius)), key: "A", stale: "mismatch" });
+  await page.line({ id: await page.state(page.declare(Celsius)), key: "A", op: "unreadable" });
   const mismatch = { isStale: true, stale: { reason: "mismatch" }, units: { value: "°F" } };
   await expect.poll(() => read("A")).toMatchObject(mismatch);
   const stream = await events(topic);

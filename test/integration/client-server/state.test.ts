@@ -63,7 +63,7 @@ test("a client is a node with its own name and schema, and a reader is none", as
   const served = await startServer();
   const network = new Network(await remoteOf(served));
   const [sensor, page] = [await served.connect({ name: "cellar" }), await served.connect()];
-  await page.state(page.declare(Celsius, { staleAfterMs: 5 }));
+  await page.state(page.declare(Celsius, { staleAfterMs: 5, mismatch: "accept" }));
   await sensor.publish(sensor.declare(Fahrenheit), reading("A", 50));
   const { sender } = await page.line({ op: "entry", name: "cellar" });
   await expect
@@ -124,27 +124,28 @@ test("a reader's time limit, key and schema affect no other reader", async () =>
   const page = await connect();
   const single = await page.state(page.declare(Celsius, { keep: true }));
   const brief = await page.state(page.declare(Celsius), { staleAfterMs: 1 });
-  const marked = await page.state(page.declare(Fahrenheit));
+  const strict = await page.state(page.declare(Fahrenheit));
   const refusing = await page.state(page.declare(Fahrenheit, { mismatch: "refuse" }));
   const accepting = await page.state(page.declare(Fahrenheit, { mismatch: "accept" }));
   const usual = await page.state(page.declare(Celsius));
   await plexus.transmit(Celsius, { tank: "A", value: 1 });
   await page.line({ id: single, key: "" });
   await page.line({ id: brief, stale: "expired" });
-  expect(await page.line({ id: marked, key: "A" })).toMatchObject({ stale: "mismatch" });
-  expect(await page.line({ id: refusing, key: "A" })).toMatchObject({ op: "unreadable" });
+  for (const id of [strict, refusing])
+    expect(await page.line({ id, key: "A" })).toMatchObject({ op: "unreadable" });
   for (const id of [accepting, usual])
     expect(page.all({ id, key: "A" }).at(-1)).not.toHaveProperty("stale");
   expect(page.all({ op: "incident" })).toMatchObject([{ kind: "schema-mismatch" }]);
 });
 
-test("a client's other unit is a mismatch for programs and subscriptions", async () => {
+test("programs and subscriptions refuse a client's other unit", async () => {
   const { connect, plexus } = await startServer();
   const [page, state] = [await connect(), plexus.state(Celsius)];
   await page.command({ op: "subscribe", type: page.declare(Celsius) });
   await page.publish(page.declare(Fahrenheit), reading("A", 68));
-  expect(await page.line({ op: "message" })).toMatchObject({ mismatch: { change: "unit" } });
-  await expect.poll(() => state.entry("A")?.stale?.reason).toBe("mismatch");
+  await page.line({ op: "incident", kind: "schema-mismatch" });
+  await expect.poll(() => plexus.statsOf(Celsius).dropped.undecodable).toBe(1);
+  expect([page.all({ op: "message" }), state.size]).toEqual([[], 0]);
 });
 
 test.each(["state", "subscribe"])(
@@ -154,7 +155,7 @@ test.each(["state", "subscribe"])(
     const { schema } = JSON.parse(/^> (.*"op":"type".*)/m.exec(manual)?.[1] ?? "");
     const { connect } = await startServer();
     const [sensor, reader] = [await connect({ name: "cellar" }), await connect()];
-    const type = reader.declare(Fahrenheit, { mismatch: "strict" });
+    const type = reader.declare(Fahrenheit);
     await (op === "state" ? reader.state(type) : reader.command({ op, type }));
     await sensor.publish(sensor.declare(Celsius, { schema }), reading("A", 11));
     expect(await reader.line({ op: "incident" })).toMatchObject({

@@ -10,7 +10,7 @@ import { freePort } from "../../support/free-port.ts";
 const degrees = (unit = "°C") => z.number().meta({ unit });
 const setPointWith = (fields: z.ZodRawShape = {}) => {
   const codec = jsonCodec(z.object({ tank: z.string(), target: degrees(), ...fields }));
-  const options = { keep: "tank", durable: true, mismatch: "strict" } as const;
+  const options = { keep: "tank", durable: true } as const;
   return new Neuron("SetPoint", "dev.brewery", codec, options) as Neuron;
 };
 const upTo = (max: number) => setPointWith({ target: degrees().max(max) });

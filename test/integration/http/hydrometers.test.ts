@@ -14,10 +14,9 @@ const gravity = z.object({
 });
 const Gravity = new Neuron("Gravity", brewery, jsonCodec(gravity), {
   keep: "name",
-  mismatch: "strict",
 });
 const tilt = z.object({ Color: z.string(), SG: z.number(), Temp: z.number().meta({ unit: "°F" }) });
-const Tilt = new Neuron("Tilt", brewery, jsonCodec(tilt), { keep: "Color", mismatch: "strict" });
+const Tilt = new Neuron("Tilt", brewery, jsonCodec(tilt), { keep: "Color" });
 const reading = {
   name: "tank-a",
   gravity: 1.0462,

@@ -1,4 +1,5 @@
 /** A running gateway, while the programs around it change their types. */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,6 +10,7 @@ import { jsonCodec } from "plexo/json";
 import { fileStore } from "plexo/store";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
+import { ignoreSchemasInMessages } from "../../support/missing-schemas.ts";
 import { brewery, openSite, Pour, reading, Temperature } from "./site.ts";
 
 const topic = Temperature.name;
@@ -59,8 +61,10 @@ test("a posted value keeps its unit, and is a mismatch for a subscriber with ano
   await post(site, "A", 11);
   const celsius = { value: { degrees: 11 }, units: { degrees: "°C" }, isStale: false };
   await expect.poll(entriesOf(second)).toMatchObject([celsius]);
-  const fahrenheit = (await site.join("new")).state(version({ keep: "tank" }, reading("°F")));
-  await expect.poll(() => fahrenheit.entry("A")?.stale?.reason).toBe("mismatch");
+  const updated = await site.join("new");
+  const fahrenheit = updated.state(version({ keep: "tank" }, reading("°F")));
+  await expect.poll(() => updated.stats().dropped.undecodable).toBeGreaterThan(0);
+  expect(fahrenheit.size).toBe(0);
   await expect.poll(() => post(site, "A", 11)).toMatchObject({ status: 409, reason: "conflict" });
   expect(old.entry("A").isStale).toBe(false);
   await site.program.close();
@@ -79,11 +83,12 @@ test("a posted message names the schema that accepted it", async () => {
   const stream = await site.events(topic);
   const mismatches = [];
   const hidden = await site.join("hidden", { visibility: "hidden" });
-  await hidden.react(version({}, reading("°F")), (_, { mismatch }) => {
-    mismatches.push(mismatch?.path);
-  }).ready;
+  hidden.on("incident", ({ kind, message }) => {
+    if (kind === "schema-mismatch") mismatches.push(message);
+  });
+  await hidden.react(version({}, reading("°F")), () => {}).ready;
   await post(site, "A");
-  await expect.poll(() => mismatches).toEqual(["/degrees"]);
+  await expect.poll(() => mismatches).toEqual([expect.stringContaining("at /degrees")]);
   await expect.poll(() => stream.at(-1)).toMatchObject(["message", { units: { degrees: "°C" } }]);
 });
 
@@ -241,7 +246,7 @@ test("each kept value of a sender with two binary schemas is read by its own", a
   expect(await state()).toMatchObject({ entries: [{ value: { kelvin: 284 } }] });
 });
 
-test("a stored value keeps its unit after its program has changed the type", async () => {
+test("a stored value is not served after its program has changed the unit", async () => {
   const site = await openSite();
   const folder = await mkdtemp(join(tmpdir(), "plexo-http-"));
   const durableIn = (unit) => version({ keep: "tank", durable: true }, reading(unit));
@@ -251,16 +256,17 @@ test("a stored value keeps its unit after its program has changed the type", asy
   const after = await site.join("controller", { store: fileStore(folder) });
   onTestFinished(() => after.close().then(() => rm(folder, { recursive: true })));
   await after.transmit(durableIn("°C"), { tank: "B", degrees: 11 });
-  await expect.poll(entriesOf(site)).toMatchObject([
-    { key: "A", value: { degrees: 50 }, units: { degrees: "°F" }, isStale: true },
-    { key: "B", value: { degrees: 11 }, units: { degrees: "°C" }, isStale: false },
-  ]);
+  await expect
+    .poll(entriesOf(site))
+    .toMatchObject([
+      { key: "B", value: { degrees: 11 }, units: { degrees: "°C" }, isStale: false },
+    ]);
   const { text } = await site.call("/metrics");
   expect(text).toContain('key="B",field="degrees",unit="°C"} 11');
   expect(text).not.toContain('key="A",field');
 });
 
-test("the values of a sender that withholds its schemas are not read by a subscriber's", async () => {
+test("the values of a sender whose schemas are missing are not read by a subscriber's", async () => {
   const site = await openSite();
   const heatOf = (name) => {
     const codec = avroCodec({ type: "record", name: "Heat", fields: [{ name, type: "int" }] });
@@ -269,6 +275,7 @@ test("the values of a sender that withholds its schemas are not read by a subscr
   const Heat = heatOf("target");
   site.program.state(Heat);
   site.program.state(Temperature);
+  ignoreSchemasInMessages();
   const probe = await site.join("probe", { visibility: "hidden" });
   await probe.transmit(heatOf("actual"), { actual: 20 });
   await probe.transmit(version({ keep: "tank" }, reading("°F")), { tank: "A", degrees: 50 });
@@ -285,6 +292,7 @@ test("a stream repeats an entry whose schema arrives late", async () => {
   site.program.state(Temperature);
   const stream = await site.events(topic);
   const Fahrenheit = version({ keep: "tank" }, reading("°F"));
+  ignoreSchemasInMessages();
   const probe = await site.join("probe", { visibility: "hidden" });
   await probe.transmit(Fahrenheit, { tank: "A", degrees: 50 });
   const units = () => stream.slice(1).map(([, data]) => data.units);

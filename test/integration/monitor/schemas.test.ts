@@ -34,8 +34,12 @@ async function observeSender(senderOptions = {}, observer = observerPlexus()) {
   return { sender, ...observed };
 }
 
-async function recordSender(send, messageCount, options = {}) {
-  const [sender, logger, path] = [quietPlexus(), observerPlexus(), await temporaryPath()];
+async function recordSender(send, messageCount, options = {}, senderOptions = {}) {
+  const [sender, logger, path] = [
+    quietPlexus(senderOptions),
+    observerPlexus(),
+    await temporaryPath(),
+  ];
   const recorder = await record(logger, { path, ...options });
   await wire(sender, logger);
   await recorder.ready;
@@ -71,15 +75,20 @@ test("a sender that closes at once is read by its schema", async () => {
   await expect.poll(() => actualsOf(events), patience).toEqual([21]);
 });
 
-test("a hidden sender's message has a subscriber's schema only if the ids are equal", async () => {
-  const observer = observerPlexus();
-  const { sender, events } = await observeSender({ visibility: "hidden" }, observer);
-  const subscriber = quietPlexus();
-  subscriber.react(New, () => {});
-  await wire(subscriber, observer);
-  await expect.poll(() => events.some(({ schema }) => schema), patience).toBe(true);
+test("the messages of a hidden sender have their schemas", async () => {
+  const { sender, events } = await observeSender({ visibility: "hidden" });
   await sendBothVersions(sender);
-  await expect.poll(() => actualsOf(events), patience).toEqual(["unreadable", 21, "unreadable"]);
+  await expect.poll(() => actualsOf(events), patience).toEqual([20, 21, 22]);
+});
+
+test("a recording of a hidden sender has its schemas, so a compatible reader gets its replay", async () => {
+  const Written = degreesIn("C");
+  const send = (sender) => sender.transmit(Written, { tank: "A", degrees: 20 });
+  const path = await recordSender(send, 1, {}, { visibility: "hidden" });
+  const [plexus, got] = [quietPlexus(), []];
+  plexus.react(degreesIn("°C"), ({ degrees }) => void got.push(degrees));
+  await play(await openRecording(path), plexus, { speed: Infinity });
+  expect(got).toEqual([20]);
 });
 
 test("a snapshot has the schema of each of its values", async () => {
@@ -114,8 +123,8 @@ test("bytes without an id have their sender's only schema, and none once it has 
 
 test("bytes without an id have the subscribers' schema, and monitor.send gives them an id", async () => {
   const subscriber = quietPlexus();
-  const mismatches = [];
-  subscriber.react(New, (_, { mismatch }) => void mismatches.push(mismatch !== undefined));
+  const actuals = [];
+  subscriber.react(New, ({ actual }) => void actuals.push(actual));
   const { sender, monitor, events, all } = await observeSender({}, quietPlexus());
   await wire(subscriber, sender);
   await expect.poll(() => all("type").some(({ schema }) => schema), patience).toBe(true);
@@ -126,7 +135,8 @@ test("bytes without an id have the subscribers' schema, and monitor.send gives t
   await expect.poll(() => actualsOf(events), patience).toEqual([21, 20]);
   const { payload, schema } = all("message")[1];
   await monitor.send(topic, payload, { schema });
-  await expect.poll(() => mismatches, patience).toEqual([false, true, true]);
+  await expect.poll(() => subscriber.stats().dropped.undecodable, patience).toBe(2);
+  expect(actuals).toEqual([21]);
   expect(all("message")[2]).toMatchObject({ schemaId: idOfSchema(schema), schema });
 });
 
@@ -220,16 +230,17 @@ test("a replay gives a typed subscriber the verdict of each recorded value", asy
     await play(recording, plexus, { speed: Infinity, fromMs });
     const statuses = () =>
       ["A", "B"].map((key) => state.entry(key) && (state.entry(key).stale?.reason ?? "fresh"));
-    await expect.poll(statuses, patience).toEqual(["fresh", "mismatch"]);
+    await expect.poll(statuses, patience).toEqual(["fresh", undefined]);
+    await expect.poll(() => plexus.stats().dropped.undecodable, patience).toBe(1);
   }
 });
 
 test("play resolves after a subscriber with another version has handled the messages", async () => {
   const path = await recordSender(sendBothVersions, 3);
-  const [plexus, mismatches] = [quietPlexus(), []];
-  plexus.react(New, (_, { mismatch }) => void mismatches.push(mismatch !== undefined));
+  const [plexus, actuals] = [quietPlexus(), []];
+  plexus.react(New, ({ actual }) => void actuals.push(actual));
   await play(await openRecording(path), plexus, { speed: Infinity });
-  expect(mismatches).toEqual([true, false, true]);
+  expect([actuals, plexus.stats().dropped.undecodable]).toEqual([[21], 2]);
 });
 
 test("plexo send gives a message the id of the schema that encoded it", async () => {

@@ -13,6 +13,7 @@ import { schemaIdIn } from "../../../src/protocol/compact/fields.ts";
 import { ValueTable } from "../../../src/store/value-table.ts";
 import { openPair } from "../../support/joined.ts";
 import { memoryStore } from "../../support/memory-store.ts";
+import { ignoreSchemasInMessages } from "../../support/missing-schemas.ts";
 import { incidentsOf } from "../../support/pairs.ts";
 import { quietPlexus, untilStatus, wire } from "../../support/wired.ts";
 
@@ -23,13 +24,14 @@ function temperatureIn(unit, options = {}, more = {}) {
   return new Neuron("Temperature", brewery, jsonCodec(schema), { keep: "tank", ...options });
 }
 
+const lenient = { mismatch: "refuse" };
 const withNote = (options) => temperatureIn("°C", options, { note: z.string().optional() });
 const reading = (degrees, tank = "A") => ({ tank, degrees });
 
-/** Lists the degrees that a handler gets, with "!" for a mismatch. */
+/** Lists the degrees that a handler gets. */
 function handled(plexus, neuron, options) {
   const got = [];
-  const note = ({ degrees }, { mismatch }) => void got.push(mismatch ? `${degrees}!` : degrees);
+  const note = ({ degrees }) => void got.push(degrees);
   plexus.react(neuron, note, options);
   return got;
 }
@@ -43,7 +45,7 @@ function programs(senderOptions) {
 }
 
 describe.each(["pair", "pubsub"] as const)("over %s", (transport) => {
-  test("another unit is reported once, marked for handlers, and never fresh", async () => {
+  test("another unit is reported once, and reaches no handler and no state", async () => {
     const { sender, panel, incidents } = programs();
     const [Celsius, Fahrenheit] = [temperatureIn("°C"), temperatureIn("°F")];
     const [got, state, statuses] = [handled(panel, Celsius), panel.state(Celsius), new Set()];
@@ -51,10 +53,11 @@ describe.each(["pair", "pubsub"] as const)("over %s", (transport) => {
     await wire(sender, panel, transport);
     await sender.ready(Fahrenheit);
     for (const degrees of [68, 69]) await sender.transmit(Fahrenheit, reading(degrees));
-    await expect.poll(() => [got, state.entry("A")?.value]).toEqual([["68!", "69!"], reading(69)]);
-    expect([...statuses]).toEqual(["mismatch"]);
-    expect(incidents).toMatchObject([{ kind: "schema-mismatch", topic: Celsius.name }]);
-    expect(incidents[0].message).toMatch(/probe.*\/degrees.*°F/);
+    await expect.poll(() => panel.stats().dropped.undecodable).toBeGreaterThanOrEqual(2);
+    expect([got, state.size, [...statuses]]).toEqual([[], 0, []]);
+    const reports = incidents.filter(({ kind }) => kind !== "dropped");
+    expect(reports).toMatchObject([{ kind: "schema-mismatch", topic: Celsius.name }]);
+    expect(reports[0].message).toMatch(/probe.*\/degrees.*°F/);
   });
 
   test("a refused message is reported once, although a handler and a state miss it", async () => {
@@ -75,15 +78,15 @@ describe.each(["pair", "pubsub"] as const)("over %s", (transport) => {
 
   test("a burst of two versions from one program arrives whole and in order", async () => {
     const { sender, panel, incidents } = programs();
-    const versions = ["°F", "°C"].map((unit) => temperatureIn(unit, { keep: false }));
+    const versions = ["C", "°C"].map((unit) => temperatureIn(unit, { keep: false }));
     const got = handled(panel, withNote({ keep: false }));
     await wire(sender, panel, transport);
     await sender.ready(versions[0]);
     const numbers = Array.from({ length: 5_000 }, (_, index) => index);
     for (const each of numbers) await sender.transmit(versions[each % 2], reading(each));
     await expect.poll(() => got.length).toBe(numbers.length);
-    expect(got).toEqual(numbers.map((each) => (each % 2 === 0 ? `${each}!` : each)));
-    expect(incidents).toHaveLength(1);
+    expect(got).toEqual(numbers);
+    expect(incidents).toEqual([]);
   });
 
   test("a sender that closes after one message is still compared", async () => {
@@ -94,13 +97,13 @@ describe.each(["pair", "pubsub"] as const)("over %s", (transport) => {
     await sender.ready(Fahrenheit);
     await sender.transmit(Fahrenheit, reading(68));
     await sender.close();
-    await expect.poll(() => got).toEqual(["68!"]);
-    expect(kinds()).toEqual(["schema-mismatch"]);
+    await expect.poll(kinds).toEqual(["schema-mismatch"]);
+    expect(got).toEqual([]);
   });
 });
 
 test.each([
-  [undefined, ["68!"], "mismatch", ["schema-mismatch"]],
+  [undefined, [], "none", ["schema-mismatch"]],
   ["refuse", [], "none", ["schema-mismatch"]],
   ["accept", [68], undefined, []],
 ])("a late subscriber with mismatch: %s", async (mismatch, expected, reason, incidentKinds) => {
@@ -116,6 +119,7 @@ test.each([
 });
 
 test("the subscriber follows the descriptions only until it has the schema", async () => {
+  ignoreSchemasInMessages();
   const { sender, panel, incidents } = programs();
   await sender.transmit(withNote(), reading(20));
   await wire(sender, panel);
@@ -125,18 +129,18 @@ test("the subscriber follows the descriptions only until it has the schema", asy
   await expect.poll(() => sender.internals.control.services.isObserved).toBe(false);
 });
 
-test("a withheld schema costs one wait and one incident, and a later one corrects the state", async () => {
+test("a missing schema costs a lenient reader one wait and one incident, and a later one corrects the state", async () => {
+  ignoreSchemasInMessages();
   const { sender, panel, kinds } = programs({ visibility: "no-schemas" });
-  const [Celsius, Fahrenheit] = [temperatureIn("°C"), temperatureIn("°F")];
+  const [Celsius, Fahrenheit] = [temperatureIn("°C", lenient), temperatureIn("°F")];
   const [got, state] = [handled(panel, Celsius), panel.state(Celsius)];
   await wire(sender, panel);
   await sender.ready(Fahrenheit);
   for (const degrees of [68, 69]) await sender.transmit(Fahrenheit, reading(degrees));
   await expect.poll(() => got).toEqual([68, 69]);
   expect([state.entry("A").isStale, kinds()]).toEqual([false, ["schema-unchecked"]]);
-  const other = quietPlexus();
-  other.react(temperatureIn("°F"), () => {});
-  await wire(other, panel);
+  const { id, schema } = identityOf(Fahrenheit.codec);
+  panel.schemas.add(id, schema);
   await untilStatus(state, "A", "mismatch");
   expect(kinds()).toEqual(["schema-unchecked", "schema-mismatch"]);
 });
@@ -145,8 +149,8 @@ describe("a schema that is late", () => {
   /** Sends a value, and stalls the link before the subscriber can request the schema. */
   async function stalledAfter(sent, read) {
     const { sender, panel, kinds } = programs();
-    // Like a subscriber that joins later, it misses the schema in the first message.
-    (await panel.internals.control.load()).receiveSchema = () => {};
+    ignoreSchemasInMessages();
+    await panel.internals.control.load();
     const link = await wire(sender, panel);
     const stalled = new Promise((resolve) => panel.reactRaw(read, () => resolve(link.stall())));
     const [got, state, statuses] = [handled(panel, read), panel.state(read), []];
@@ -161,8 +165,8 @@ describe("a schema that is late", () => {
     return { panel, link, got, state, statuses, waitEnded };
   }
 
-  test("is awaited for more than a second by a strict neuron, which gets a harmless value", async () => {
-    const Celsius = temperatureIn("°C", { mismatch: "strict" });
+  test("is awaited for more than a second by a default neuron, which gets a harmless value", async () => {
+    const Celsius = temperatureIn("°C");
     const { link, got, state, waitEnded } = await stalledAfter(withNote(), Celsius);
     await waitEnded();
     expect([got, state.size]).toEqual([[], 0]);
@@ -174,16 +178,20 @@ describe("a schema that is late", () => {
   test.each([
     ["mismatch", temperatureIn("°F")],
     ["fresh", withNote()],
-  ])("leaves a value stale until its arrival, and then: %s", async (status, sent) => {
-    const { panel, link, got, state, statuses } = await stalledAfter(sent, temperatureIn("°C"));
-    await expect.poll(() => [got, state.size]).toEqual([[68], 1]);
-    expect(new Set(statuses)).toEqual(new Set(["delayed"]));
-    const replayed = handled(panel, temperatureIn("°C"), { kept: true });
-    link.resume();
-    await untilStatus(state, "A", status);
-    await expect.poll(() => replayed).toEqual([status === "fresh" ? 68 : "68!"]);
-    expect(statuses.includes("fresh")).toBe(status === "fresh");
-  });
+  ])(
+    "leaves the value of a lenient state stale until its arrival, and then: %s",
+    async (status, sent) => {
+      const Celsius = temperatureIn("°C", lenient);
+      const { panel, link, state, statuses } = await stalledAfter(sent, Celsius);
+      await expect.poll(() => state.size).toBe(1);
+      expect(new Set(statuses)).toEqual(new Set(["delayed"]));
+      const replayed = handled(panel, Celsius, { kept: true });
+      link.resume();
+      await untilStatus(state, "A", status);
+      await expect.poll(() => replayed).toEqual(status === "fresh" ? [68] : []);
+      expect(statuses.includes("fresh")).toBe(status === "fresh");
+    },
+  );
 
   test("holds up a handler that refuses mismatches, which then gets no wrong value", async () => {
     const Celsius = temperatureIn("°C", { mismatch: "refuse" });
@@ -205,9 +213,10 @@ describe("a schema that is late", () => {
     expect(panel.stats().dropped.closed).toBeGreaterThan(0);
   });
 
-  test("counts as unavailable after the search, and no value is lost", async () => {
+  test("counts as unavailable after the search, and a lenient reader loses no value", async () => {
+    ignoreSchemasInMessages();
     const { sender, panel } = programs({ visibility: "hidden" });
-    const state = panel.state(temperatureIn("°C"));
+    const state = panel.state(temperatureIn("°C", lenient));
     const got = handled(panel, temperatureIn("°C", { mismatch: "refuse" }));
     await wire(sender, panel);
     await sender.ready(withNote());
@@ -228,24 +237,24 @@ test("a newer value with another unit makes the older one of another sender stal
   await wire(sender, panel);
   await sender.ready(Celsius);
   await sender.transmit(temperatureIn("°F"), reading(50));
-  await untilStatus(state, "A", "mismatch");
-  expect(state.all("A").map(({ stale }) => stale.reason)).toEqual(["replaced", "mismatch"]);
+  await untilStatus(state, "A", "unreadable");
+  expect(state.all("A").map(({ value }) => value)).toEqual([reading(20)]);
 });
 
 test("a bridge passes on the id, the schema, and fields that it does not know", async () => {
   const { sender, panel } = programs();
-  const [bridge, Fahrenheit] = [quietPlexus(), temperatureIn("°F", { keep: false })];
+  const [bridge, Noted] = [quietPlexus(), withNote({ keep: false })];
   await bridge.adapt(">");
   await wire(sender, bridge);
   await wire(bridge, panel);
   const [got, unknown] = [handled(panel, temperatureIn("°C", { keep: false })), []];
-  panel.reactRaw(Fahrenheit, (_, { unknownFields }) => void unknown.push([...unknownFields]));
-  await Promise.all([sender.ready(Fahrenheit), bridge.ready(Fahrenheit, { receivers: 2 })]);
-  const impulse = Impulse.ofValue(Fahrenheit, reading(68));
+  panel.reactRaw(Noted, (_, { unknownFields }) => void unknown.push([...unknownFields]));
+  await Promise.all([sender.ready(Noted), bridge.ready(Noted, { receivers: 2 })]);
+  const impulse = Impulse.ofValue(Noted, reading(68));
   impulse.mark({ unknownFields: Uint8Array.of(40, 2, 7, 8) });
   const { host } = sender.internals;
-  await host.transmit(host.synapseOf(Fahrenheit), impulse);
-  await expect.poll(() => [got, unknown]).toEqual([["68!"], [[40, 2, 7, 8]]]);
+  await host.transmit(host.synapseOf(Noted), impulse);
+  await expect.poll(() => [got, unknown]).toEqual([[68], [[40, 2, 7, 8]]]);
 });
 
 test.each(["plexus", "ganglion"])("two versions in one process, sent on a %s", async (where) => {
@@ -255,11 +264,12 @@ test.each(["plexus", "ganglion"])("two versions in one process, sent on a %s", a
   const [got, state] = [handled(plexus, Celsius), plexus.state(Celsius)];
   await state.ready;
   await (where === "plexus" ? plexus : ganglion).transmit(temperatureIn("°F"), reading(68));
-  expect([got, state.entry("A").stale.reason]).toEqual([["68!"], "mismatch"]);
+  await (where === "plexus" ? plexus : ganglion).transmit(withNote(), reading(20, "B"));
+  expect([got, [...state.keys()]]).toEqual([[20], ["B"]]);
 });
 
 test.each([
-  [undefined, ["68!"], ["mismatch"]],
+  [undefined, [], []],
   ["refuse", [], []],
 ])(
   "a value that the plexus has sent with another unit is never fresh, with mismatch: %s",
@@ -302,12 +312,13 @@ test("an own value that is withdrawn during the comparison does not return", asy
 });
 
 test.each([
-  [undefined, "begun", [68], undefined],
+  [undefined, "begun", [], 1],
   ["refuse", "begun", [], 1],
   ["refuse", "not begun", [], 1],
 ])(
   "closing ends the wait for a schema, with mismatch: %s, if the search has %s",
   async (mismatch, search, expected, droppedCount) => {
+    ignoreSchemasInMessages();
     const { sender, panel } = programs({ visibility: "no-schemas" });
     const got = handled(panel, temperatureIn("°C", { keep: false, mismatch }));
     const Fahrenheit = temperatureIn("°F", { keep: false });
@@ -322,14 +333,15 @@ test.each([
   },
 );
 
-test("a ganglion without a plexus delivers at once, and says that it cannot compare", async () => {
+test("ganglia without a plexus compare their schemas", async () => {
   const [near, far] = await openPair();
   onTestFinished(async () => void (await Promise.all([near.close(), far.close()])));
   const [got, incidents] = [handled(far, temperatureIn("°C")), incidentsOf(far)];
   await near.ready(temperatureIn("°F"));
   await near.transmit(temperatureIn("°F"), reading(68));
-  await incidents.next("schema-unchecked");
-  expect(got).toEqual([68]);
+  await near.transmit(withNote(), reading(20));
+  await incidents.next("schema-mismatch");
+  await expect.poll(() => got).toEqual([20]);
 });
 
 test("the table refuses a schema that does not have the id, or is too large", async () => {
@@ -361,6 +373,7 @@ describe("requests", () => {
   });
 
   test("one whose neuron refuses mismatches waits for a late schema", async () => {
+    ignoreSchemasInMessages();
     const { sender, panel: pump, kinds } = programs({ visibility: "hidden" });
     const { asked, answered } = dosingIn("l", "l");
     const Dose = new Neuron("Dose", brewery, asked.codec, { mismatch: "refuse" });
@@ -376,6 +389,7 @@ describe("requests", () => {
   });
 
   test("one that times out while it waits for a schema frees its slot", async () => {
+    ignoreSchemasInMessages();
     const { sender, panel: pump } = programs({ visibility: "hidden" });
     const { asked, answered } = dosingIn("l", "l");
     const Dose = new Neuron("Dose", brewery, asked.codec, { mismatch: "refuse" });
@@ -416,18 +430,20 @@ describe("a store", () => {
     return table;
   }
 
-  test("serves a value with another unit as stale, and as it was meant to an old program", async () => {
+  test("refuses a value with another unit, and serves it as it was meant to an old program", async () => {
     const table = await stored(temperatureIn("°F", durable));
     const controller = quietPlexus({ store: memoryStore(table) });
     const incidents = incidentsOf(controller);
     const state = controller.state(temperatureIn("°C", durable));
-    expect(state.entry("A").stale.reason).toBe("mismatch");
+    expect(state.size).toBe(0);
     await state.ready;
-    expect(state.entry("A").stale.reason).toBe("mismatch");
+    expect(state.size).toBe(0);
     expect(incidents.of("schema-mismatch")).toHaveLength(1);
     const panel = quietPlexus();
     await wire(controller, panel);
-    await untilStatus(panel.state(temperatureIn("°C", durable)), "A", "mismatch");
+    const remote = panel.state(temperatureIn("°C", durable));
+    await remote.ready;
+    expect(remote.size).toBe(0);
     await controller.close();
     const older = quietPlexus({ store: memoryStore(table) }).state(temperatureIn("°F", durable));
     expect(older.entry("A")).toMatchObject({ value: reading(50), isStale: false });
@@ -450,12 +466,12 @@ describe("a store", () => {
     await stored(untyped, table);
     const idOnDisk = () => schemaIdIn(table.get(untyped.name, "A").fields);
     expect(idOnDisk()).toBeUndefined();
-    for (const [unit, reason] of [
-      ["K", undefined],
-      ["°C", "mismatch"],
+    for (const [unit, value] of [
+      ["K", reading(50)],
+      ["°C", undefined],
     ]) {
       await using plexus = quietPlexus({ store: memoryStore(table) });
-      expect(plexus.state(temperatureIn(unit, durable)).entry("A").stale?.reason).toBe(reason);
+      expect(plexus.state(temperatureIn(unit, durable)).fresh("A")).toEqual(value);
       expect(idOnDisk()).toBe(identityOf(temperatureIn("K").codec).id);
     }
   });

@@ -6,7 +6,7 @@ import { Neuron, openGanglion, Plexus } from "../../../src/index.ts";
 
 function tankWith(meta: object) {
   const codec = jsonCodec(z.object({ problem: z.string().optional().meta(meta) }));
-  return new Neuron("Tank", "dev.brewery", codec, { mismatch: "strict" });
+  return new Neuron("Tank", "dev.brewery", codec);
 }
 
 async function open(url: string) {

@@ -78,10 +78,13 @@ describe.each([
   });
 });
 
-test("an int64 that does not fit is stale as a kept value, and fails as a request", async () => {
+test("an int64 that does not fit is refused as a kept value and as a request", async () => {
   const { writer, reader } = await connect("int64", "int32");
   const count = 2 ** 32 + 5;
-  expect((await entryAfter({ writer, reader }, count)).stale?.reason).toBe("mismatch");
+  await writer.plexus.transmit(writer.Stock, writer.stockOf(count));
+  const state = reader.plexus.state(reader.Stock);
+  await expect.poll(() => reader.plexus.stats().dropped.undecodable).toBeGreaterThan(0);
+  expect(state.size).toBe(0);
   await reader.plexus.answer(reader.Order, ({ bottles }) => `${bottles}`).ready;
   const reply = writer.plexus.ask(writer.Order, writer.stockOf(count), patient);
   await expect(reply).rejects.toThrow(/another schema/);

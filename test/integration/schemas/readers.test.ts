@@ -8,10 +8,11 @@ import { Question } from "../../../src/core/question.ts";
 import { identityOf } from "../../../src/core/schema-identity.ts";
 import { ValueTable } from "../../../src/store/value-table.ts";
 import { memoryStore } from "../../support/memory-store.ts";
+import { ignoreSchemasInMessages } from "../../support/missing-schemas.ts";
 import { quietPlexus, untilStatus, wire } from "../../support/wired.ts";
 
 const brewery = new Namespace("dev.brewery");
-const strict = { mismatch: "strict" };
+const lenient = { mismatch: "refuse" };
 const notKept = { keep: false };
 const Done = new Neuron("Done", brewery, jsonCodec(z.number()));
 const reading = (value, tank = "A") => ({ tank, value });
@@ -27,13 +28,14 @@ const doubtful = (options = {}) => gravityIn("spindle marks", options);
 
 function handled(plexus, neuron, options = {}) {
   const got = [];
-  const note = ({ value }, { mismatch }) => void got.push(mismatch ? `${value}!` : value);
+  const note = ({ value }) => void got.push(value);
   plexus.react(neuron, note, options);
   return got;
 }
 
-/** A reader with two peers. No schema of `hidden` comes, and nothing says so. */
+/** A reader with two peers. No schema of `hidden` comes. */
 async function programs() {
+  ignoreSchemasInMessages();
   const [reader, open] = [quietPlexus(), quietPlexus()];
   const hidden = quietPlexus({ visibility: "hidden" });
   const { schemas } = await reader.internals.control.load();
@@ -62,7 +64,7 @@ async function send(sender, neuron, ...values) {
 describe("a missing schema holds only its own", () => {
   test.each(["tank", false])("messages, which beat no newer value (keep: %s)", async (keep) => {
     const { reader, open, hidden, untilLate, supply } = await programs();
-    const Gravity = plato(strict);
+    const Gravity = plato();
     const [got, state] = [handled(reader, Gravity), reader.state(Gravity)];
     const current = handled(reader, Gravity, { kept: true });
     await state.ready;
@@ -79,7 +81,7 @@ describe("a missing schema holds only its own", () => {
   test("snapshot, which beats no newer value", async () => {
     const { reader, open, hidden, untilLate, supply } = await programs();
     await hidden.transmit(harmless(), reading(1));
-    const state = reader.state(plato(strict));
+    const state = reader.state(plato());
     await untilLate();
     await send(open, plato(), reading(2));
     const newcomer = quietPlexus();
@@ -95,7 +97,7 @@ describe("a missing schema holds only its own", () => {
 
   test("requests, which take no slot", async () => {
     const { reader, open, hidden, untilLate, supply } = await programs();
-    const question = new Question(plato({ ...strict, ...notKept }), Done);
+    const question = new Question(plato(notKept), Done);
     reader.answer(question, ({ value }) => value, { concurrency: 1 });
     const held = hidden.ask(new Question(harmless(notKept), Done), reading(1), {
       timeoutMs: 60_000,
@@ -108,7 +110,7 @@ describe("a missing schema holds only its own", () => {
 
   test("replies", async () => {
     const { reader, open, hidden, untilLate, supply } = await programs();
-    const question = new Question(Done, plato({ ...strict, ...notKept }));
+    const question = new Question(Done, plato(notKept));
     hidden.answer(new Question(Done, harmless(notKept)), () => reading(1));
     open.answer(question, async () => {
       await untilLate();
@@ -124,15 +126,16 @@ describe("a missing schema holds only its own", () => {
   });
 });
 
-test("a default responder runs a request whose schema does not come, within its timeout", async () => {
+test("a lenient responder runs a request whose schema does not come, after the search", async () => {
   const { reader, hidden } = await programs();
-  reader.answer(new Question(plato(notKept), Done), ({ value }) => value);
-  expect(await hidden.ask(new Question(harmless(notKept), Done), reading(1))).toBe(1);
+  reader.answer(new Question(plato({ ...lenient, ...notKept }), Done), ({ value }) => value);
+  const question = new Question(harmless(notKept), Done);
+  expect(await hidden.ask(question, reading(1), { timeoutMs: 60_000 })).toBe(1);
 });
 
 test("a message whose schema is in the table keeps its place, and the incident names its sender", async () => {
   const { reader, hidden, supply, messagesOf } = await programs();
-  const got = handled(reader, plato(notKept));
+  const got = handled(reader, plato({ ...lenient, ...notKept }));
   const versions = [doubtful(notKept), plato(notKept)];
   supply(versions[0], "probe");
   await hidden.ready(versions[0]);
@@ -141,28 +144,32 @@ test("a message whose schema is in the table keeps its place, and the incident n
   expect(messagesOf("schema-unchecked")).toEqual([expect.stringMatching(/^the sender probe /)]);
 });
 
-describe('mismatch: "strict"', () => {
+describe("by default, a reader", () => {
   test('refuses a doubt that "refuse" delivers, and the old value turns stale', async () => {
     const { reader, open, messagesOf } = await programs();
-    const [got, state] = [handled(reader, plato(strict)), reader.state(plato(strict))];
-    const lenient = handled(reader, plato({ mismatch: "refuse" }));
+    const [got, state] = [handled(reader, plato()), reader.state(plato())];
+    const delivered = handled(reader, plato(lenient));
     await state.ready;
     await send(open, plato(), reading(12));
     await send(open, doubtful(), reading(48));
     await untilStatus(state, "A", "unreadable");
-    await expect.poll(() => lenient).toEqual([12, 48]);
+    await expect.poll(() => delivered).toEqual([12, 48]);
     expect([got, state.entry("A")?.value]).toEqual([[12], reading(12)]);
-    expect(messagesOf("dropped")[0]).toMatch(/"strict" refuses a doubt: at \/value/);
+    expect(messagesOf("dropped")[0]).toMatch(/may give it another meaning: at \/value/);
   });
 
   test("refuses a doubtful request and a doubtful reply", async () => {
     const { reader, open } = await programs();
-    const [Strict, Doubtful] = [plato({ ...strict, ...notKept }), doubtful(notKept)];
+    const [Strict, Doubtful] = [plato(notKept), doubtful(notKept)];
     const answering = reader.answer(new Question(Strict, Done), () => 1);
-    await expect(open.ask(new Question(Doubtful, Done), reading(48))).rejects.toThrow(/a doubt/);
+    await expect(open.ask(new Question(Doubtful, Done), reading(48))).rejects.toThrow(
+      /may give it another meaning/,
+    );
     answering.unsubscribe();
     open.answer(new Question(Done, Doubtful), () => reading(48));
-    await expect(reader.ask(new Question(Done, Strict), 0)).rejects.toThrow(/a doubt/);
+    await expect(reader.ask(new Question(Done, Strict), 0)).rejects.toThrow(
+      /may give it another meaning/,
+    );
   });
 
   test("refuses a doubtful stored value, and leaves it in the store", async () => {
@@ -171,7 +178,7 @@ describe('mismatch: "strict"', () => {
     await writer.transmit(doubtful({ durable: true }), reading(48));
     await writer.close();
     const reader = quietPlexus({ store: memoryStore(table) });
-    const state = reader.state(plato({ ...strict, durable: true }));
+    const state = reader.state(plato({ durable: true }));
     await state.ready;
     expect(state.size).toBe(0);
     expect(table.get(plato().name, "A")).toBeDefined();
@@ -179,7 +186,7 @@ describe('mismatch: "strict"', () => {
 
   test("refuses a schema that never comes, and takes later messages once it has come", async () => {
     const { reader, hidden, supply, messagesOf } = await programs();
-    const Gravity = plato(strict);
+    const Gravity = plato();
     const [got, state] = [handled(reader, Gravity), reader.state(Gravity)];
     await state.ready;
     await send(hidden, plato(), reading(1));
@@ -192,25 +199,16 @@ describe('mismatch: "strict"', () => {
     expect([got, state.entry("A")?.value]).toEqual([[1, 3], reading(3)]);
   });
 
-  test("stops waiting if the sender says that it withholds its schemas", async () => {
-    const [reader, sender] = [quietPlexus(), quietPlexus({ visibility: "no-schemas" })];
-    await (await wire(sender, reader)).connected();
-    reader.answer(new Question(plato({ ...strict, ...notKept }), Done), () => 1);
-    const question = new Question(harmless(notKept), Done);
-    const reply = sender.ask(question, reading(1), { timeoutMs: 9_000 });
-    await expect(reply).rejects.toMatchObject({ status: 400 });
-  });
-
   test("takes a valid message without an id", async () => {
     const { reader, open } = await programs();
-    const got = handled(reader, plato(strict));
+    const got = handled(reader, plato());
     await send(open, new Neuron("Gravity", brewery, jsonCodec()), reading("high"), reading(12));
     await expect.poll(() => got).toEqual([12]);
   });
 
-  test("is reported as ignored by a state that shares the values of a lenient one", async () => {
+  test("reports that its state shares the values of a lenient one", async () => {
     const { reader, messagesOf } = await programs();
-    await Promise.all([reader.state(plato()).ready, reader.state(plato(strict)).ready]);
+    await Promise.all([reader.state(plato(lenient)).ready, reader.state(plato()).ready]);
     expect(messagesOf("option-ignored")).toEqual([expect.stringMatching(/is not strict/)]);
   });
 });
@@ -233,34 +231,34 @@ describe("a change that harms only some values", () => {
     await untilStatus(state, "A", "fresh");
     expect(messagesOf("schema-mismatch")).toEqual([]);
     await send(all[from], fahrenheit(), wrong, wrong, right);
-    await expect.poll(() => got).toEqual([1, "2!", "2!", 1]);
-    expect(reasonsOf(state)).toEqual([undefined, "mismatch"]);
+    await expect.poll(() => got).toEqual([1, 1]);
+    expect([...state.keys()]).toEqual(["A"]);
     expect(messagesOf("schema-mismatch")).toHaveLength(1);
   });
 
   test("makes only those stale when the verdict is late", async () => {
     const { reader, hidden, supply } = await programs();
     for (const each of [right, wrong]) await hidden.transmit(fahrenheit(), each);
-    const state = reader.state(celsius());
+    const state = reader.state(celsius(lenient));
     await untilStatus(state, "B", "delayed");
     supply(fahrenheit());
     expect([state.size, reasonsOf(state)]).toEqual([2, [undefined, "mismatch"]]);
   });
 
-  test("makes only those stale in a store", async () => {
+  test("refuses only those in a store", async () => {
     const table = new ValueTable();
     const writer = quietPlexus({ store: memoryStore(table) });
     for (const each of [right, wrong]) await writer.transmit(fahrenheit({ durable: true }), each);
     await writer.close();
     const state = quietPlexus({ store: memoryStore(table) }).state(celsius({ durable: true }));
-    expect([state.size, reasonsOf(state)]).toEqual([2, [undefined, "mismatch"]]);
+    expect([state.size, state.fresh("A")]).toEqual([1, right]);
     await state.ready;
-    expect([state.size, reasonsOf(state)]).toEqual([2, [undefined, "mismatch"]]);
+    expect([state.size, state.fresh("A")]).toEqual([1, right]);
   });
 
   test("fails only those requests", async () => {
     const { reader, open } = await programs();
-    reader.answer(new Question(celsius({ ...strict, ...notKept }), Done), ({ value }) => value);
+    reader.answer(new Question(celsius(notKept), Done), ({ value }) => value);
     const question = new Question(fahrenheit(notKept), Done);
     expect(await open.ask(question, right)).toBe(1);
     await expect(open.ask(question, wrong)).rejects.toMatchObject({ status: 400 });

@@ -29,27 +29,29 @@ async function run(directory: string, unit: string) {
   return result;
 }
 
-function valuesWith(staleReason: string | undefined) {
-  return [
-    ["A", { tank: "A", degrees: 50 }, staleReason],
-    ["Gärtank", { tank: "Gärtank", degrees: 60 }, staleReason],
-  ];
-}
-
-const whole = { values: valuesWith(undefined), mode: "night", incidents: [] };
-const mismatched = { ...whole, values: valuesWith("mismatch"), incidents: ["schema-mismatch"] };
+const stored = [
+  ["A", { tank: "A", degrees: 50 }, undefined],
+  ["Gärtank", { tank: "Gärtank", degrees: 60 }, undefined],
+];
+const whole = { values: stored, mode: "night", incidents: [] };
+const mismatched = {
+  ...whole,
+  values: [],
+  incidents: ["schema-mismatch", "store-failed", "store-failed"],
+};
 
 describe.each(versionsFrom("0.3"))("a store of %s", (version) => {
-  test("opens whole, also a second time, and then shows a changed unit", async () => {
+  test("opens whole, also a second time, and then refuses a changed unit", async () => {
     const directory = copyOfStored(version, "store");
     expect(await run(directory, "°F")).toEqual(whole);
     expect(await run(directory, "°F")).toEqual(whole);
     expect(await run(directory, "°C")).toEqual(mismatched);
+    expect(await run(directory, "°F")).toEqual(whole);
   });
 });
 
 test.each(versionsFrom("0.5"))(
-  "a store of %s has its schemas, so its first opening shows a changed unit",
+  "a store of %s has its schemas, so its first opening refuses a changed unit",
   async (version) => {
     expect(await run(copyOfStored(version, "store"), "°C")).toEqual(mismatched);
   },

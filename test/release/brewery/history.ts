@@ -103,8 +103,8 @@ export interface Reports {
   /** The values that the program has found in its store. */
   restored: { serials: string[] };
   received: Item;
-  /** A handler has got a kept value. `isMismatch`: it had `impulse.mismatch`. */
-  handled: Item & { isMismatch: boolean };
+  /** A handler has got a kept value. */
+  handled: Item;
   asked: { type: string; serial: string; timeoutMs: number };
   ran: { serial: string };
   /** `outcome` is `replied`, `wrong-reply`, `cancelled`, `error` or the reason of a `NoAnswerError`. */

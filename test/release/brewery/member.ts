@@ -280,9 +280,7 @@ async function watch<T>(
 }
 
 function reactTo<T>(neuron: Neuron<T>): void {
-  node.react(neuron, (message, { mismatch }) => {
-    report("handled", { ...itemOf(neuron.typeName, message), isMismatch: mismatch !== undefined });
-  });
+  node.react(neuron, (message) => report("handled", itemOf(neuron.typeName, message)));
 }
 
 function handle(question: typeof types.Dose, act?: (request: Message) => Promise<void>): void {

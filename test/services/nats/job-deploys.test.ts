@@ -257,7 +257,7 @@ test("a service works on a server that does not allow the default limits", async
   expect(incidents).toEqual([]);
 });
 
-test.each([{}, { mismatch: "strict" }] as const)(
+test.each([{}, { mismatch: "refuse" }] as const)(
   "a job that an old worker cannot read waits for a new one: %o",
   async (options) => {
     const { api, startWorker, incidents } = await openShop({
@@ -283,7 +283,7 @@ test("a job that is refused for a missing schema is retried", async () => {
     retryDelaysMs: [0],
     attemptsMax: 2,
   });
-  const Pay = new Neuron("Pay", shop, jsonCodec(z.number()), { mismatch: "strict" });
+  const Pay = new Neuron("Pay", shop, jsonCodec(z.number()));
   await (await startWorker()).react(Pay, () => {}).ready;
   const unknown = headers();
   unknown.set("Plexo-Schema", "0123456789abcdef");

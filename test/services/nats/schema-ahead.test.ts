@@ -6,6 +6,7 @@ import { Impulse } from "../../../src/core/impulse.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { Question } from "../../../src/core/question.ts";
+import { Receptor } from "../../../src/core/receptor.ts";
 import { identityOf } from "../../../src/core/schema-identity.ts";
 import { CustomGanglion } from "../../../src/ganglion/custom.ts";
 import { openGanglion } from "../../../src/ganglion/open.ts";
@@ -48,8 +49,11 @@ function countSearches() {
   return () => spy.mock.calls.filter(([topic]) => topic === networkTopic).length;
 }
 
+/** Lists a change for each message that the reader refuses: "unit" only if it has the schema. */
 async function changesAt(reader, got = []) {
-  await reader.react(Celsius, (_, { mismatch }) => void got.push(mismatch?.change)).ready;
+  const missed = (_, { message }) => got.push(message.includes("the unit is") ? "unit" : message);
+  const receptor = new Receptor(Celsius, () => void got.push("none"), {}, missed);
+  await reader.subscribeReceptor(Celsius, receptor).ready;
   return got;
 }
 
@@ -90,14 +94,13 @@ describe.each(Object.keys(urls))("over %s", (transport) => {
 });
 
 test.each(["hidden", "no-schemas"])(
-  "a sender with the visibility %s sends none",
+  "a sender with the visibility %s sends its schema too",
   async (visibility) => {
     const [reader, outer] = await programs(urls.pair(await freePort()));
     const [records, inner] = [await recordsAt(reader), quietPlexus({ visibility })];
     outer.infuse(inner);
     await inner.transmit(Fahrenheit, { value: 68 });
-    await outer.transmit(Fahrenheit, { value: 69 });
-    await expect.poll(() => records).toEqual([false, true]);
+    await expect.poll(() => records).toEqual([true]);
   },
 );
 

@@ -4,7 +4,6 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
-  type Impulse,
   type Incident,
   Namespace,
   Neuron,
@@ -66,9 +65,9 @@ class Program implements AsyncDisposable {
   }
 
   hasRefused(meeting: Meeting): boolean {
-    return this.incidentsOf(meeting).some(
-      ({ kind, reason }) => reason === "undecodable" || kind === "store-failed",
-    );
+    // Counters, because incidents about many dropped messages are summarized.
+    if (this.plexus.statsOf(topicOf(meeting)).dropped.undecodable) return true;
+    return this.incidentsOf(meeting).some(({ kind }) => kind === "store-failed");
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -80,15 +79,13 @@ class Program implements AsyncDisposable {
 interface Observation {
   /** Undefined if the value was refused. */
   readonly value?: unknown;
-  /** Whether the value was marked as a mismatch. */
-  readonly isMarked?: boolean;
   readonly incidents: readonly Incident[];
 }
 
 type Observations = ReadonlyMap<Meeting, Observation>;
 
 /**
- * The meetings that share a pair of programs. A message waits only a second for its schema, and both
+ * The meetings that share a pair of programs. A schema counts as late after a second, and both
  * programs run in this thread.
  */
 type Batch = readonly Meeting[];
@@ -110,12 +107,11 @@ function describeMeetings(way: string, run: (batch: Batch) => Promise<Observatio
 
     test.each(cases)("%s", (_, meeting) => {
       const { outcome } = meeting;
-      const { value, isMarked = false, incidents } = observations.get(meeting)!;
+      const { value, incidents } = observations.get(meeting)!;
       const aboutSchemas = incidents.filter(({ kind }) => kind.startsWith("schema-"));
       if (outcome.kind === "right") {
-        expect({ value, isMarked, incidents }).toMatchObject({
+        expect({ value, incidents }).toMatchObject({
           value: outcome.fields,
-          isMarked: false,
           incidents: [],
         });
       } else if (outcome.kind === "refused") {
@@ -124,7 +120,7 @@ function describeMeetings(way: string, run: (batch: Batch) => Promise<Observatio
         const kind = outcome.kind === "mismatch" ? "schema-mismatch" : "schema-unchecked";
         const message = expect.stringContaining(`at ${outcome.path}, `);
         expect(aboutSchemas).toMatchObject([{ kind, message }]);
-        if (value !== undefined) expect(isMarked).toBe(outcome.kind === "mismatch");
+        expect(value).toBeUndefined();
       }
     });
   });
@@ -158,8 +154,8 @@ async function observe(
 function reactToAll(reader: Program, batch: Batch): () => Promise<Observations> {
   const got = new Map<Meeting, Omit<Observation, "incidents">>();
   for (const meeting of batch) {
-    reader.plexus.react(neuronOf(meeting, meeting.reader), (value, impulse: Impulse) => {
-      got.set(meeting, { value, isMarked: impulse.mismatch !== undefined });
+    reader.plexus.react(neuronOf(meeting, meeting.reader), (value) => {
+      got.set(meeting, { value });
     });
   }
   return () => observe(reader, batch, (meeting) => got.get(meeting));
@@ -173,8 +169,7 @@ function followAll(reader: Program, batch: Batch, options: Options): () => Promi
   return () =>
     observe(reader, batch, (meeting) => {
       const entry = states.get(meeting)?.entry("A");
-      const isMarked = entry?.stale?.reason === "mismatch";
-      return entry && (isMarked || !entry.isStale) ? { value: entry.value, isMarked } : undefined;
+      return entry && !entry.isStale ? { value: entry.value } : undefined;
     });
 }
 
@@ -220,7 +215,6 @@ function expectFailure(error: unknown): undefined {
 const textOf = ({ typeName, direction }: Meeting): Neuron<string> =>
   new Neuron(`${typeName}Text`, new Namespace(`dev.${direction}`), stringCodec);
 
-// A mismatch must not reach the handler or the caller, so no value counts as marked.
 describeMeetings("a request", async (batch) => {
   const url = await pairUrl();
   await using reader = await Program.at(`${url}?bind`);
@@ -363,19 +357,15 @@ describe("plexo why", () => {
     }).filter(({ cause, state }) => cause === "schema" || state === "wrong");
     if (outcome.kind === "right") return expect(findings).toEqual([]);
     const path = outcome.kind === "refused" ? "" : ` at ${outcome.path}`;
-    const [state, text] = reader.hasRefused(meeting)
-      ? ["wrong", "cannot read"]
-      : outcome.kind === "mismatch"
-        ? ["wrong", `misreads .*${path}`]
-        : ["note", `may misread .*${path}`];
-    expect(findings).toMatchObject([{ cause: "schema", state, text: expect.stringMatching(text) }]);
+    const text = expect.stringContaining("cannot read");
+    expect(findings).toMatchObject([{ cause: "schema", state: "wrong", text }]);
     if (outcome.kind === "mismatch") expect(findings[0].text).toContain(path);
   });
 
-  test("the command names a misread field, and exits with 1", async () => {
+  test("the command names a refused field, and exits with 1", async () => {
     const meeting = meetings.find(({ title }) => title.includes("Float32 becomes Int32"))!;
     const { exitCode, stdout } = await new TestShell().run("why", topicOf(meeting), "--via", url);
-    expect(stdout).toMatch(/"state":"wrong".* misreads .* at \/heat/);
+    expect(stdout).toMatch(/ cannot read .* at \/heat.*"state":"wrong"/);
     expect(exitCode).toBe(1);
   });
 });

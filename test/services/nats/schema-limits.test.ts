@@ -129,7 +129,8 @@ describe.each([
     await Promise.all(values.map((value) => plexus.transmit(Long, value)));
     await plexus.flush();
     await plexus.transmit(Short, -1);
-    await expect.poll(seen).toEqual([...values, -1].map((value) => [value, value <= 0]));
+    await expect.poll(() => seen().map(([value]) => value)).toEqual([...values, -1]);
+    expect([seen()[0][1], seen().at(-1)[1]]).toEqual([true, true]);
     expect([incidents, lookups.mock.calls.length]).toEqual([[], lookupCount]);
   });
 

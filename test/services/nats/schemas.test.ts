@@ -24,11 +24,16 @@ async function program(server, options = {}, stream = {}, natsOptions = {}) {
 async function readAll(server, natsOptions) {
   const panel = await program(server, {}, { from: "all" }, natsOptions);
   const [got, incidents] = [[], incidentsOf(panel)];
-  panel.react(
-    temperatureIn("°C"),
-    (value, { mismatch }) => void got.push([value, mismatch?.change]),
-  );
+  panel.react(temperatureIn("°C"), (value) => void got.push(value));
   return { got, incidents };
+}
+
+async function expectRefusedUnit({ got, incidents }) {
+  await expect.poll(() => incidents.of("schema-mismatch")).toHaveLength(1);
+  expect([got, incidents.of("schema-mismatch")[0].message]).toEqual([
+    [],
+    expect.stringContaining("°F"),
+  ]);
 }
 
 test.each([undefined, "site.north"])(
@@ -47,8 +52,7 @@ test.each([undefined, "site.north"])(
     expect(message.header.get("Plexo-Schema")).toBe(id);
     expect(entry.time.getTime()).toBeLessThanOrEqual(message.time.getTime());
     expect((await streams.info(`KV_${bucketName}`)).state.last_seq).toBe(1);
-    const { got } = await readAll(server, { prefix });
-    await expect.poll(() => got).toEqual([68, 69].map((each) => [each, "unit"]));
+    await expectRefusedUnit(await readAll(server, { prefix }));
   },
 );
 
@@ -64,26 +68,22 @@ test("a bridge stores the schema of the messages that it forwards", async () => 
   await expect.poll(() => bridge.stats().topics[Fahrenheit.name]?.received).toBe(1);
   await bridge.flush();
   await Promise.all([probe.close(), bridge.close()]);
-  const { got } = await readAll(server);
-  await expect.poll(() => got).toEqual([[68, "unit"]]);
+  await expectRefusedUnit(await readAll(server));
 });
 
-test("a program that withholds its schemas stores none, and the reader says so", async () => {
+test("a hidden program stores its schema too", async () => {
   const server = await startPacingServer({ jetstream: true });
-  const probe = await program(server, { visibility: "no-schemas" });
-  await probe.transmit(temperatureIn("°F"), 68, { confirm: true });
+  const probe = await program(server, { visibility: "hidden" }, {}, { schemaBytesMax: 0 });
+  await probe.transmit(temperatureIn("C"), 20, { confirm: true });
   await probe.close();
-  const { got, incidents } = await readAll(server);
-  await expect.poll(() => got).toEqual([[68, undefined]]);
-  expect(incidents.of("schema-unchecked")).toHaveLength(1);
-  const { streams } = await manage(server.address);
-  expect(await streams.names().next()).toEqual([streamName]);
+  const { got } = await readAll(server);
+  await expect.poll(() => got).toEqual([20]);
 });
 
 test.each([
-  ["°F", "mismatch"],
-  ["C", "restored"],
-])("a value in %s that only the server has is stale as %s", async (unit, reason) => {
+  ["°F", []],
+  ["C", [{ value: 50, isStored: true, stale: { reason: "restored" } }]],
+])("a value in %s that only the server has is compared", async (unit, entries) => {
   const server = await startPacingServer({ jetstream: true });
   const kept = { keep: true, durable: true };
   const controller = await program(server);
@@ -91,7 +91,7 @@ test.each([
   await controller.close();
   const state = (await program(server)).state(temperatureIn("°C", kept));
   await state.ready;
-  expect(state.entry()).toMatchObject({ value: 50, isStored: true, stale: { reason } });
+  expect([...state.entries()]).toMatchObject(entries);
 });
 
 test("a handler beside a new state runs once for a message with a harmless other schema", async () => {
@@ -119,17 +119,17 @@ test("a handler beside a new state runs once for a message with a harmless other
   expect([attempts, incidents.of("dropped")]).toEqual([[1], []]);
 });
 
-test("a stream keeps its order while a schema is missing", async () => {
+test("a stream keeps its order while a schema is fetched", async () => {
   const server = await startPacingServer({ jetstream: true });
-  const probe = await program(server, { visibility: "hidden" });
+  const probe = await program(server, {}, {}, { schemaBytesMax: 0 });
   await probe.transmit(temperatureIn("C"), 1, { confirm: true });
   await probe.transmit(temperatureIn("°C"), 2, { confirm: true });
   await probe.close();
   const { got } = await readAll(server);
-  await expect.poll(() => got.map(([value]) => value)).toEqual([1, 2]);
+  await expect.poll(() => got).toEqual([1, 2]);
 });
 
-test("a strict reader refuses a doubtful value of the stream and of the bucket", async () => {
+test("a reader refuses a doubtful value of the stream and of the bucket", async () => {
   const server = await startPacingServer({ jetstream: true });
   const kept = { keep: true, durable: true };
   const controller = await program(server);
@@ -137,7 +137,7 @@ test("a strict reader refuses a doubtful value of the stream and of the bucket",
   await controller.transmit(temperatureIn("marks", kept), 50);
   await controller.flush();
   await controller.close();
-  const Celsius = temperatureIn("°C", { ...kept, mismatch: "strict" });
+  const Celsius = temperatureIn("°C", kept);
   const state = (await program(server)).state(Celsius);
   await state.ready;
   expect(state.size).toBe(0);

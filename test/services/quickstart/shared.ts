@@ -17,5 +17,5 @@ export type Reading = z.infer<typeof celsius>;
 
 export function temperatureOf(version: Version): Neuron<Reading> {
   const codec = jsonCodec(readings[version]);
-  return new Neuron("Temperature", new Namespace("dev.brewery"), codec, { mismatch: "strict" });
+  return new Neuron("Temperature", new Namespace("dev.brewery"), codec);
 }

@@ -89,8 +89,8 @@ describe.each([
       const [value] = valuesOf(name);
       const schema = { notation: "json-schema", text };
       // Without `keep`, because two publishers of one key are an incident.
-      const plain = new Neuron(name, neuron.namespace, neuron.codec, { mismatch: "strict" });
-      const type = client.declare(plain, { schema, mismatch: "strict" });
+      const plain = new Neuron(name, neuron.namespace, neuron.codec);
+      const type = client.declare(plain, { schema });
       const { id } = await client.command({ op: "subscribe", type });
       const received = [];
       plexus.react(plain, (each) => void received.push(each));

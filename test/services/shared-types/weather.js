@@ -31,7 +31,7 @@ const weather = z.object({
 const codec = jsonCodec(weather.partial());
 const station = new Namespace("dev.station");
 
-export const Weather = new Neuron("Weather", station, codec, { mismatch: "strict" });
+export const Weather = new Neuron("Weather", station, codec);
 export const Echo = new Question(
   new Neuron("Asked", station, codec),
   new Neuron("Echoed", station, codec),

@@ -84,7 +84,7 @@ const brewery = new Namespace("dev.brewery");
 export const neurons = Object.fromEntries(
   Object.entries(cases).map(([name, [schema]]) => [
     name,
-    new Neuron(name, brewery, jsonCodec(schema), { mismatch: "strict", ...options[name] }),
+    new Neuron(name, brewery, jsonCodec(schema), options[name]),
   ]),
 );
 

@@ -22,7 +22,7 @@ function typeOf(
 /** Shows that a link works. */
 export const Probe: Type = typeOf("Probe");
 export const Sample: Type = typeOf("Sample");
-export const Heat: Type = typeOf("Heat", { keep: "tank", mismatch: "strict" });
+export const Heat: Type = typeOf("Heat", { keep: "tank" });
 export const Hourly: Type = typeOf("Hourly", { keep: "tank", staleAfterMs: 3_600_000 });
 /** Expires just after the values of a silent publisher would have turned stale. */
 export const Brief: Type = typeOf("Brief", { keep: "tank", staleAfterMs: 5_000 });
@@ -37,7 +37,7 @@ export const UnlimitedHeat: Type = typeOf(
 );
 export const FahrenheitHeat: Type = typeOf(
   "Heat",
-  { keep: "tank", mismatch: "strict" },
+  { keep: "tank" },
   z.number().max(1_000).meta({ unit: "°F" }),
 );
 

@@ -11,7 +11,6 @@ const setPointWith = (fields: z.ZodRawShape) =>
   new Neuron("SetPoint", "dev.brewery", jsonCodec(z.object({ tank: z.string(), ...fields })), {
     keep: "tank",
     durable: true,
-    mismatch: "strict",
   }) as Neuron;
 const degrees = (unit: string) => z.number().meta({ unit });
 export const Original = setPointWith({ target: degrees("°C") });

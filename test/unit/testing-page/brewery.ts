@@ -8,11 +8,11 @@ const reading = jsonCodec(z.object({ tank: z.string(), celsius: degrees }));
 const targetSet = jsonCodec(z.object({ previous: degrees }));
 const cooling = jsonCodec(z.object({ tank: z.string(), isOn: z.boolean() }));
 
-export const Temperature = new Neuron("Temperature", brewery, reading, { mismatch: "strict" });
+export const Temperature = new Neuron("Temperature", brewery, reading);
 export const Cooling = new Neuron("Cooling", brewery, cooling, { keep: ({ tank }) => tank });
 export const SetTarget = new Question(
-  new Neuron("SetTarget", brewery, reading, { mismatch: "strict" }),
-  new Neuron("TargetSet", brewery, targetSet, { mismatch: "strict" }),
+  new Neuron("SetTarget", brewery, reading),
+  new Neuron("TargetSet", brewery, targetSet),
 );
 
 /** Publishes a reading every minute. Returns a function that stops the sensor. */

@@ -112,7 +112,7 @@ test("their schemas do not fit", async () => {
 
 test("schemas in different notations are not compared", async () => {
   const { plexus: cellar, url } = await openPublisher("cellar");
-  const Wanted = new Neuron("Temperature", brewery, jsonCodec(z.number()));
+  const Wanted = new Neuron("Temperature", brewery, jsonCodec(z.number()), { mismatch: "refuse" });
   const schema = protobufCodec(DurationSchema).schema;
   const Sent = new Neuron("Temperature", brewery, { ...jsonCodec(), schema });
   (await openMember("office", url)).react(Wanted, () => {});

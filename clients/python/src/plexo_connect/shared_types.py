@@ -75,7 +75,7 @@ def _entry_of(neuron: Neuron[Any], **more: str | None) -> dict[str, object]:
         "keep": neuron.keep,
         "staleAfterMs": neuron.stale_after_ms,
         "isDurable": neuron.durable,
-        "mismatch": neuron.mismatch,
+        "mismatch": None if neuron.mismatch == "strict" else neuron.mismatch,
         **more,
         "schema": json.loads(neuron.codec.schema_text),
     }

@@ -9,7 +9,7 @@ import { type ClockTimer, systemClock } from "../../../io/clock.ts";
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 
 export interface StoredSchemasParts {
-  /** The schema of an outgoing message; undefined if it is withheld or cannot be found. */
+  /** The schema of an outgoing message; undefined if it cannot be found. */
   readonly find: (impulse: Impulse) => SchemaText | Promise<SchemaText | undefined> | undefined;
   readonly write: (topic: string, id: string, record: Uint8Array) => Promise<void>;
   /** Resolves with undefined if there is no such entry. */

@@ -1,7 +1,6 @@
 /** Judges stored values by the type that the server has declared. */
 import type { Neuron } from "plexo";
 import type { SchemaText } from "plexo/network";
-import { refusesMismatch } from "../../../core/schema-check.ts";
 import { readingTimeOf } from "../../../tools/monitor/reading-time.ts";
 import { decideCurrent, type ValueStatus } from "../../catalog/current-value.ts";
 import { Rejection, type RejectionCode } from "../../catalog/rejection.ts";
@@ -107,7 +106,7 @@ function doubtOf(
   const refusal = refusalOf(context, neuron.name, payload, schema?.text);
   if (refusal !== "conflict") return refusal && isWhole ? "unreadable" : undefined;
   const isInvalid = isWhole && refusalOf(context, neuron.name, payload, undefined) !== undefined;
-  return isInvalid || refusesMismatch(neuron) ? "refused" : "mismatch";
+  return isInvalid || neuron.mismatch !== "accept" ? "refused" : "mismatch";
 }
 
 function refusalOf(

@@ -36,17 +36,24 @@ export const stateChecks: Checks = {
     },
   },
 
-  "a typed reader on a calm path shows a value with another meaning as a mismatch": {
+  "a typed reader on a calm path refuses a value with another meaning, and reports it": {
     casesMin: { all: 1 },
     judge(truth, expect) {
+      const incidents = truth.history
+        .all("incident")
+        .filter(({ kind }) => kind === "schema-mismatch");
       for (const { view, due, later, showings, fromMs } of calmSpansOf(truth)) {
-        const values = [due, ...later];
-        if (!values.every((value) => isMismatch(view, value))) continue;
-        const isRight = ({ why, serial }: Showing): boolean =>
-          why === "mismatch" && values.some((value) => value.serial === serial);
-        const wrong = showings.find((each) => !isRight(each) && !isBeingReplaced(each, values));
-        const text = `shows ${describeShown(wrong)} in ${view.view}, instead of a mismatch`;
-        expect(showings[0]?.atMs <= fromMs && !wrong, { ...view, atMs: fromMs }, text);
+        if (![due, ...later].every((value) => isMismatch(view, value))) continue;
+        const wrong = showings.find(
+          ({ isFresh, serial }) => isFresh || truth.sent.get(serial)?.hasOtherMeaning === true,
+        );
+        const isReported = incidents.some(
+          ({ run, type }) => run === view.run && type === view.type,
+        );
+        const text = wrong
+          ? `shows ${describeShown(wrong)} in ${view.view}, after a value with another meaning`
+          : `reports no mismatch for ${describe(due)}`;
+        expect(!wrong && isReported, { ...view, atMs: fromMs }, text);
       }
     },
   },

@@ -23,37 +23,31 @@ export const valueChecks: Checks = {
     },
   },
 
-  "a handler gets the right value, or sees the mismatch": {
-    casesMin: { right: 20, Pressure: 1, Heat: 1 },
-    judge(truth, expect) {
-      for (const item of truth.history.all("handled")) {
-        const real = truth.sent.get(item.serial);
-        if (real?.hasOtherMeaning && !item.isMismatch && isSchemaLate(truth, item, real)) continue;
-        const mark = item.isMismatch ? "as a mismatch" : "without a mismatch";
-        const text = `handles ${describe(item)} ${mark}, and the truth is ${describe(real)}`;
-        if (real?.hasOtherMeaning) expect(item.isMismatch, item, text, item.type);
-        else expect(!item.isMismatch && item.value === real?.value, item, text, "right");
+  "a handler gets the right value, and none with another meaning": {
+    casesMin: { all: 20 },
+    judge({ history, sent }, expect) {
+      for (const item of history.all("handled")) {
+        const real = sent.get(item.serial);
+        const meaning = real?.hasOtherMeaning ? " with another meaning" : "";
+        const text = `handles ${describe(item)}, and the truth is ${describe(real)}${meaning}`;
+        expect(!real?.hasOtherMeaning && item.value === real?.value, item, text);
       }
     },
   },
 
-  "a mismatch is real, and an incident reports it": {
+  "a reported mismatch is real": {
     casesMin: { Pressure: 1, Heat: 1 },
     judge({ history, sent }, expect) {
       const incidents = history.all("incident").filter(({ kind }) => kind === "schema-mismatch");
       const changed = [...sent.values()].filter(({ hasOtherMeaning }) => hasOtherMeaning);
       for (const incident of incidents) {
         const isReal = changed.some((at) => at.type === incident.type && at.atMs < incident.atMs);
-        expect(isReal, incident, `reports a mismatch without a cause: ${incident.message}`);
+        const text = `reports a mismatch without a cause: ${incident.message}`;
+        expect(isReal, incident, text, incident.type);
       }
-      const entries = history.all("shown").filter(({ why }) => why === "mismatch");
-      for (const item of [...entries, ...history.all("handled").filter((at) => at.isMismatch)]) {
-        const isReal = sent.get(item.serial)?.hasOtherMeaning === true;
-        const isReported = incidents.some(
-          ({ run, type }) => run === item.run && type === item.type,
-        );
-        const text = `has ${describe(item)} as a mismatch, without ${isReal ? "an incident" : "a cause"}`;
-        expect(isReal && isReported, item, text, item.type);
+      for (const item of history.all("shown").filter(({ why }) => why === "mismatch")) {
+        const text = `has ${describe(item)} as a mismatch, without a cause`;
+        expect(sent.get(item.serial)?.hasOtherMeaning === true, item, text);
       }
     },
   },
@@ -215,30 +209,6 @@ export const valueChecks: Checks = {
     },
   },
 };
-
-/**
- * Without the option `mismatch`, a handler gets unchecked values once their schema is a second late.
- * That needs trouble on the path and an incident, and ends when the schema has arrived or could have.
- */
-function isSchemaLate(truth: Truth, { run, atMs }: Where, value: Sent): boolean {
-  const isEarlier = (each: Where & { type?: string }) =>
-    each.run === run && each.type === value.type && each.atMs <= atMs;
-  const incidents = truth.history.all("incident").filter(isEarlier);
-  const last = incidents.findLast(
-    ({ kind, message }) => kind === "schema-unchecked" && message.includes("not available"),
-  );
-  const mismatches = [
-    ...truth.history.all("handled").filter(({ isMismatch }) => isMismatch),
-    ...truth.history.all("shown").filter(({ why }) => why === "mismatch"),
-  ];
-  const hasArrived = mismatches.some(
-    (each) => isEarlier(each) && truth.sent.get(each.serial)?.run === value.run,
-  );
-  if (last === undefined || hasArrived) return false;
-  const path = [value.run.place, ...truth.pathOf(run, value.run)];
-  const hadTrouble = truth.troublesOf(path, last.atMs - 1_000, last.atMs).length > 0;
-  return hadTrouble && truth.calmMs(path, last.atMs, atMs) <= delayMs;
-}
 
 function* lastingLongerThan(ms: number, truth: Truth): Iterable<[Showing, Sent, string]> {
   for (const shown of truth.fresh) {

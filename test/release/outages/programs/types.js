@@ -11,7 +11,6 @@ export const Temperature = new Neuron("Temperature", brewery, reading, {
   keep: "tank",
   staleAfterMs: 10_000,
   historyMs: 3_600_000,
-  mismatch: "strict",
 });
 export const OpenValve = new Question(
   new Neuron("OpenValve", brewery, command),

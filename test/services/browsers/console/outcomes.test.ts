@@ -13,7 +13,7 @@ import { fill, press } from "./panels.ts";
 const browser = useBrowser("chromium");
 const setPointIn = (unit: string, max: number) => {
   const schema = z.object({ tank: z.string(), target: z.number().max(max).meta({ unit }) });
-  const options = { keep: "tank", durable: true, mismatch: "strict" } as const;
+  const options = { keep: "tank", durable: true } as const;
   return new Neuron("SetPoint", "dev.brewery", jsonCodec(schema), options);
 };
 const SetPoint = setPointIn("°C", 30);

@@ -166,7 +166,7 @@ export const scenes: readonly (Scene<WriterName, Stage> & { needsDeclaredType?: 
           const { site, writer, family, good } = stage;
           await storeGood(stage);
           const [[bad]] = misfitsOf(stage);
-          // Here the field has another meaning, so a reader may show the new value, stale as `mismatch`.
+          // Here the field has another meaning, so a tool may show the new value as stale.
           const value = ["protobuf", "capnp"].includes(family.format) ? { tank: good.tank } : good;
           await expectShown(site, family.Setting, { value, isStale: true }, () =>
             writer.send(family.OutdatedSetting, bad, family),
