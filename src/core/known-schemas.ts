@@ -2,7 +2,12 @@
 
 import type { SchemaText } from "../codec/schema.ts";
 import type { Impulse } from "./impulse.ts";
-import { lengthOfSchema, parseSchemaRecord, verifiedSchema } from "./schema-record.ts";
+import {
+  lengthOfSchema,
+  parseSchemaRecord,
+  type SchemaSource,
+  verifiedSchema,
+} from "./schema-record.ts";
 
 /** The limits of the table, in schemas and in characters. The oldest schema goes first. */
 const countMax = 16_384;
@@ -14,6 +19,8 @@ export interface KnownSchema {
   readonly schema: SchemaText;
   /** The last sender that has sent the schema with its name. */
   senderName: string | undefined;
+  /** True if any sender has had it only in its messages. */
+  isUndescribed: boolean;
 }
 
 /** The members of a message that carry its schema. */
@@ -39,25 +46,30 @@ export class KnownSchemas {
   receive({ schemaId, schemaRecord }: SchemaMarks): SchemaText | undefined {
     if (schemaId === undefined || schemaRecord === undefined) return undefined;
     const given = parseSchemaRecord(schemaRecord);
-    const { sender } = given ?? {};
-    return this.add(schemaId, given, typeof sender === "string" ? sender : undefined);
+    const senderName = typeof given?.["sender"] === "string" ? given["sender"] : undefined;
+    return this.add(schemaId, given, {
+      senderName,
+      isUndescribed: given?.["isUndescribed"] === true,
+    });
   }
 
   /**
    * Takes a schema from any source.
    * @returns Undefined if it is malformed or too large, or does not have this id.
    */
-  add(id: string, given: unknown, senderName?: string): SchemaText | undefined {
-    const shared = this.#parent()?.add(id, given, senderName);
+  add(id: string, given: unknown, source: SchemaSource = {}): SchemaText | undefined {
+    const { senderName, isUndescribed = false } = source;
+    const shared = this.#parent()?.add(id, given, source);
     const known = this.#entries.get(id);
     const name = senderName?.slice(0, nameLengthMax) ?? known?.senderName;
     if (known !== undefined) {
       known.senderName = name;
+      known.isUndescribed ||= isUndescribed;
       return known.schema;
     }
     const schema = shared ?? verifiedSchema(id, given);
     if (schema === undefined) return undefined;
-    this.#entries.set(id, { schema, senderName: name });
+    this.#entries.set(id, { schema, senderName: name, isUndescribed });
     this.#lengthTotal += lengthOfSchema(schema);
     for (const [oldId, old] of this.#entries) {
       if (this.#entries.size <= countMax && this.#lengthTotal <= lengthTotalMax) break;

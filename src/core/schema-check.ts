@@ -16,6 +16,10 @@ import type { OtherIncident } from "./incident.ts";
 import type { Neuron } from "./neuron.ts";
 import { nextSchemaState, type SchemaEvent, type SchemaState, waitsIn } from "./schema-state.ts";
 
+const fetchRemedy: string =
+  "; to fetch it, the subscriber needs a plexus, the sender must be running, " +
+  "and a broker must allow both the subjects of $plexo.Network.json";
+
 /** Finds and compares schemas. Its code loads on demand. */
 export interface SchemaJudge {
   /**
@@ -165,7 +169,8 @@ export class SchemaCheck {
   }
 
   #missingFinding(): SchemaFinding {
-    const reason = `schema ${this.id} is not available`;
+    const remedy = this.#searchAgain === undefined ? "" : fetchRemedy;
+    const reason = `schema ${this.id} is not available${remedy}`;
     return { kind: "doubtful", obstacle: { path: "", reason } };
   }
 

@@ -18,10 +18,18 @@ export function encodeSchemaRecord({
   return encodeUtf8(JSON.stringify({ notation, text, typeName, descriptorSet }));
 }
 
-/** The record that a message carries: with the sender's name, and in printable ASCII. */
-export function messageRecordOf(schema: SchemaText, sender: string | undefined): string {
+/** What the record in a message says about the sender. */
+export interface SchemaSource {
+  readonly senderName?: string | undefined;
+  /** True if the sender's descriptions lack the schema, so that a reader cannot fetch it. */
+  readonly isUndescribed?: boolean | undefined;
+}
+
+/** The record that a message carries, in printable ASCII. */
+export function messageRecordOf(schema: SchemaText, source: SchemaSource = {}): string {
   const { notation, text, typeName, descriptorSet } = schema;
-  return JSON.stringify({ notation, text, typeName, descriptorSet, sender }).replace(
+  const ofSender = { sender: source.senderName, isUndescribed: source.isUndescribed || undefined };
+  return JSON.stringify({ notation, text, typeName, descriptorSet, ...ofSender }).replace(
     /[^ -~]/g,
     (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );

@@ -10,8 +10,8 @@ import type { Impulse } from "./impulse.ts";
 /** How many schemas of one topic are remembered as sent. */
 const sentIdsMax = 16;
 /**
- * On a shared medium, a sender cannot see a new reader, and that reader may have no permission to
- * publish. So the sender repeats the schema. Two pauses must fit into a reader's wait of 10 s.
+ * On a shared medium, a sender cannot see a new reader. If that reader may be unable to fetch the
+ * schema, the sender repeats it. Two pauses must fit into a reader's wait of 10 s.
  */
 const pauseMsMin = 250;
 const pauseMsMax = 4_000;
@@ -21,7 +21,7 @@ const repeatedBytesPerMs = 4;
 const savedMsMax = 2_000;
 
 interface SentSchema {
-  /** When a shared medium needs the schema again. */
+  /** When a repeated schema is due again. */
   readonly repeatAtMs: number;
   /** The network from which its message came, and which therefore has not had it. */
   readonly except: object | undefined;
@@ -35,11 +35,11 @@ export class SentSchemas {
    * Whether a message must carry its schema.
    * @param from Where a forwarded message has entered this plexus.
    */
-  isDue({ schemaId }: Impulse, isShared: boolean, from?: object): boolean {
+  isDue({ schemaId }: Impulse, isRepeated: boolean, from?: object): boolean {
     if (schemaId === undefined) return false;
     const last = this.#byId.get(schemaId);
     if (last === undefined || (last.except !== undefined && last.except !== from)) return true;
-    return isShared && systemClock.nowMs() >= last.repeatAtMs;
+    return isRepeated && systemClock.nowMs() >= last.repeatAtMs;
   }
 
   /** @param record Undefined if the schema is unknown here, or too large. */

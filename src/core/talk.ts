@@ -49,6 +49,8 @@ export interface Talk {
   readonly hasOnlyWatchers?: boolean;
   /** True if a broadcast costs no more than a unicast. */
   readonly isShared: boolean;
+  /** @internal True if the broker may have permissions that let a reader of a type use nothing else. */
+  readonly mayRestrictReaders?: boolean;
   /** True if unicasts reach all peers. */
   readonly isOverheard: boolean;
   /** @internal See `Channel.isDirected`. */

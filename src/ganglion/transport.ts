@@ -136,7 +136,7 @@ export abstract class TransportGanglion<
     this.#sendsSchemasOnce = !isShared;
     const known = sentNeuron === undefined ? this.schemas.get(schemaId) : undefined;
     const schema = sentNeuron === undefined ? known?.schema : identityOf(sentNeuron.codec).schema;
-    sent.add(impulse, schema && messageRecordOf(schema, known?.senderName));
+    sent.add(impulse, schema && messageRecordOf(schema, known ?? { isUndescribed: true }));
   }
 
   /** @internal */

@@ -1,4 +1,5 @@
 /** The ganglia that a message may go to. Topics with the same ganglia share one instance. */
+import type { Talk } from "../core/talk.ts";
 import type { AttachedGanglion } from "./attached-ganglion.ts";
 import type { Segment } from "./loops/segment.ts";
 
@@ -6,14 +7,14 @@ export class Routes {
   readonly ganglia: readonly AttachedGanglion[];
   /** The distinct networks that the external ones of these ganglia reach. */
   readonly networks: readonly Segment[];
-  /** True if one of the ganglia, such as that of a broker, cannot see a new reader. */
-  readonly isShared: boolean;
+  /** The media, such as brokers, on which a sender cannot see a new reader. */
+  readonly sharedMedia: readonly Talk[];
 
   constructor(ganglia: readonly AttachedGanglion[]) {
     this.ganglia = ganglia;
     const external = ganglia.filter(({ ganglion }) => ganglion.external);
     this.networks = [...new Set(external.map(({ network }) => network))];
-    this.isShared = external.some(({ control }) => control?.isShared === true);
+    this.sharedMedia = external.flatMap(({ control }) => (control?.isShared ? [control] : []));
   }
 
   /** True if one of the ganglia is external. */

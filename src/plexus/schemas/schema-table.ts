@@ -94,7 +94,7 @@ export class SchemaTable implements ControlHandler {
    * @returns Undefined if it is malformed or too large, or does not have this id.
    */
   add(id: string, given: unknown, senderName?: string): SchemaText | undefined {
-    return this.#host.schemas.add(id, given, senderName);
+    return this.#host.schemas.add(id, given, { senderName });
   }
 
   /**

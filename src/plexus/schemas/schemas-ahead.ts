@@ -1,4 +1,4 @@
-/** Chooses the schema record that a message of a plexus carries; `core/sent-schemas.ts` decides when. */
+/** Chooses the schema record that a message of a plexus carries, and whether later messages repeat it. */
 
 import type { Ganglion, Junction } from "../../core/ganglion.ts";
 import type { Impulse } from "../../core/impulse.ts";
@@ -7,6 +7,7 @@ import { messageRecordOf } from "../../core/schema-record.ts";
 import { SentSchemas } from "../../core/sent-schemas.ts";
 import type { CallHost } from "../calls/call-host.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
+import type { Routes } from "../routes.ts";
 
 /** The record of a schema that this plexus sends, or else has met; undefined if it knows none. */
 export function schemaRecordOf(
@@ -20,7 +21,20 @@ export function schemaRecordOf(
     (sentNeuron && identityOf(sentNeuron.codec).schema) ??
     host.findSynapse(topic)?.servedSchemas?.get(schemaId) ??
     known?.schema;
-  return schema && messageRecordOf(schema, isOwn ? host.senderName : known?.senderName);
+  const own = { senderName: host.senderName, isUndescribed: !host.announcesSchemas };
+  return schema && messageRecordOf(schema, isOwn ? own : known);
+}
+
+/**
+ * True if a reader can join unseen, and may be unable to fetch the schema. Elsewhere, a repetition
+ * would only cost bytes, and could push each message over a size limit that the sender cannot learn.
+ */
+function mustRepeat(host: CallHost, routes: Routes, schemaId: string, isOwn: boolean): boolean {
+  const { sharedMedia } = routes;
+  if (sharedMedia.length === 0) return false;
+  if (isOwn && !host.announcesSchemas) return true;
+  if (host.schemas.get(schemaId)?.isUndescribed === true) return true;
+  return sharedMedia.some((medium) => medium.mayRestrictReaders === true);
 }
 
 /**
@@ -35,7 +49,7 @@ export function addSchemaIfDue(
 ): void {
   if (impulse.schemaId === undefined) return;
   const sent = (synapse.sentSchemas ??= new SentSchemas());
-  if (!sent.isDue(impulse, synapse.routes.isShared, from)) return;
-  const isOwn = impulse.source === undefined && !(from !== undefined && "arrive" in from);
+  const isOwn = from === undefined;
+  if (!sent.isDue(impulse, mustRepeat(host, synapse.routes, impulse.schemaId, isOwn), from)) return;
   sent.add(impulse, impulse.schemaRecord ?? schemaRecordOf(host, impulse, isOwn), from);
 }

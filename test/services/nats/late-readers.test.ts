@@ -77,12 +77,31 @@ describe.each(Object.keys(networks))("over %s", (name) => {
     await expectLateReader(await open(near, hidden), far);
   });
 
-  test("a late reader behind a bridge gets the message of a hidden sender", async () => {
+  test("a late reader gets the message of a visible sender", async () => {
     const [near, far] = await urlsOf();
-    const pair = `pair://127.0.0.1:${await freePort()}`;
-    await (await open([near, `${pair}?bind`])).adapt("dev.>");
-    await expectLateReader(await open(pair, hidden), far);
+    await expectLateReader(await open(near), far);
   });
+
+  const senders = {
+    "a visible sender": (url) => open(url),
+    "a hidden sender": (url) => open(url, hidden),
+    "a sender that describes no schemas": (url) => open(url, { visibility: "no-schemas" }),
+    "a sender without a plexus": async (url) => {
+      const ganglion = await openGanglion(url);
+      onTestFinished(() => ganglion.close());
+      return ganglion;
+    },
+  };
+
+  test.each(Object.keys(senders))(
+    "a late reader behind a bridge gets the message of %s",
+    async (kind) => {
+      const [near, far] = await urlsOf();
+      const pair = `pair://127.0.0.1:${await freePort()}`;
+      await (await open([near, `${pair}?bind`])).adapt("dev.>");
+      await expectLateReader(await senders[kind](pair), far);
+    },
+  );
 
   test("a snapshot brings the schema of a hidden sender", async () => {
     const [near, far] = await urlsOf();
@@ -196,9 +215,53 @@ describe("logins that have only their topic", () => {
   });
 });
 
-test("a burst on a broker repeats its schema only a few times", async () => {
+test.each(["NATS", "MQTT", "multicast"])(
+  "on open %s, only the first message of a visible sender has the schema",
+  async (name) => {
+    if (name === "multicast") paceClock();
+    const [url] = await networks[name](await freePort());
+    const [reader, sender, records] = [await open(url), await open(url), []];
+    await reader.reactRaw(Read.name, (_, { schemaRecord }) => void records.push(schemaRecord))
+      .ready;
+    await sender.ready(Written);
+    for (const value of [1, 2, 3]) {
+      await sender.transmit(Written, { value });
+      await expect.poll(() => records.length).toBe(value);
+    }
+    expect(records.map(Boolean)).toEqual([true, false, false]);
+  },
+);
+
+test("a sender without a login repeats its schema once the broker has denied it something", async () => {
+  const { address } = await startPacingServer({
+    configuration: `authorization { users: [
+      { user: guest, password: a, permissions: { publish: "${Read.name}", subscribe: "${Read.name}" } }
+    ] }
+    no_auth_user: guest`,
+  });
+  const url = `nats://${address}`;
+  const sender = await open(url);
+  await sender.transmit(Written, { value: 1 });
+  await sender.flush();
+  const values = await valuesAt(await open(url));
+  await sender.transmit(Written, { value: 2 });
+  await expect.poll(() => values).toEqual([2]);
+});
+
+test("a reader that cannot fetch a schema names the permission", async () => {
+  const url = `nats://${(await startPacingServer()).address}`;
+  const [reader, sender] = [await open(url), await open(`${url}?schemaBytesMax=0`, hidden)];
+  const incidents = incidentsOf(reader);
+  await valuesAt(reader);
+  await sender.transmit(Written, { value: 1 });
+  await expect
+    .poll(() => incidents.of("schema-unchecked")[0]?.message)
+    .toMatch(/is not available; .*subjects of \$plexo\.Network\.json/);
+});
+
+test("a hidden sender's burst on a broker repeats its schema only a few times", async () => {
   const url = `nats://${(await startPacingServer({ jetstream: true })).address}`;
-  const [reader, sender, records] = [await open(url), await open(url), []];
+  const [reader, sender, records] = [await open(url), await open(url, hidden), []];
   await reader.reactRaw(Read.name, (_, { schemaRecord }) => void records.push(schemaRecord)).ready;
   const startMs = performance.now();
   await Promise.all(Array.from({ length: 500 }, (_, value) => sender.transmit(Written, { value })));
