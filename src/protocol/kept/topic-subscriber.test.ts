@@ -473,3 +473,12 @@ test("while paced snapshots arrive, only a sender that has acknowledged is asked
   following.handleHeartbeat(beatOf("y"), 2_000);
   expect(asked).toEqual(["x", "y"]);
 });
+
+test("a snapshot proves an age only after its sender has acknowledged the subscription", () => {
+  const view = new SubscriberView(10, () => {}, { nowMs: () => 5_000 });
+  const following = new TopicSubscriber(view, owner, 0);
+  expect(following.sentAfterMsOf("x")).toBe(Number.NEGATIVE_INFINITY);
+  following.handleFollowAck({ from: "x", names: [], others: [], isSure: true, latest: 3 }, 0);
+  expect(following.sentAfterMsOf("x")).toBe(5_000);
+  expect(following.sentAfterMsOf("y")).toBe(Number.NEGATIVE_INFINITY);
+});

@@ -3,6 +3,7 @@
  * liveness, gap repair and age requests, and applies their results to the view.
  */
 
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { AgeRequests, type Probe } from "./age-requests.ts";
 import type { Channel } from "./channel.ts";
 import type {
@@ -86,6 +87,8 @@ export class TopicSubscriber<T> {
   readonly #startedMs: number;
   /** The same time by the view's clock. */
   readonly #subscribedMs: number;
+  /** The senders of values that have acknowledged this subscription. */
+  readonly #acknowledgers = new Set<PlexusId>();
   #initialSync: InitialSync | undefined;
   /** True once a finished sync has been repeated. */
   #hasBeenReady = false;
@@ -153,7 +156,11 @@ export class TopicSubscriber<T> {
 
   /** A snapshot that arrives from this sender now was made after this time, by the view's clock. */
   sentAfterMsOf(id: PlexusId): number {
-    return this.#senders.get(id)?.ages.sentAfterMs ?? this.#subscribedMs;
+    const probedMs = this.#senders.get(id)?.ages.sentAfterMs;
+    // Until the acknowledgement, a snapshot may have waited in a buffer since before the subscription.
+    return (
+      probedMs ?? (this.#acknowledgers.has(id) ? this.#subscribedMs : Number.NEGATIVE_INFINITY)
+    );
   }
 
   /**
@@ -287,6 +294,7 @@ export class TopicSubscriber<T> {
     if (this.#routeProbe !== undefined && followNumber >= this.#routeProbe.followNumber) {
       this.#routeProbe.handleFollowAck(message, nowMs);
     }
+    if (message.latest >= 0) evictOldest(this.#acknowledgers.add(message.from), sendersMax);
     const sender = this.#senders.get(message.from);
     if (sender !== undefined) {
       // Another sender may have caused the probe, before this one's first heartbeat.
