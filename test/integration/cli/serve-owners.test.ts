@@ -98,7 +98,7 @@ test("a withdrawal in the console fails while the store cannot write, also on a 
   renameSync(cellar.file("elsewhere"), cellar.file("plexo-store"));
 });
 
-test("a message without a key replaces the stored value, and send says that it stores nothing", async () => {
+test("a message without a key replaces the stored value, and send refuses a durable type", async () => {
   const cellar = await openCellar();
   const [served, controller] = await Promise.all([cellar.serve(), cellar.controller()]);
   await served.post(at(12));
@@ -111,7 +111,8 @@ test("a message without a key replaces the stored value, and send says that it s
   // On multicast, send waits only briefly for the descriptions that say "durable".
   paceClock();
   const sent = await new TestShell().run("send", topic, JSON.stringify(at(5)), "--via", cellar.via);
-  expect(sent).toMatchObject({ exitCode: 0, stderr: expect.stringContaining("stores nothing") });
+  expect(sent).toMatchObject({ exitCode: 2, stderr: expect.stringContaining("has no store") });
+  await controller.shows(4);
 });
 
 test("a stored value that was replaced while serve was down does not pass as fresh", async () => {
@@ -140,9 +141,10 @@ test("a second serve in the folder never takes the values of the first", async (
   await first.stop();
   const second = await office.serve();
   expect(await second.post(at(5, "B"))).toMatchObject({
-    warnings: [expect.stringMatching(/restart of the gateway loses it: .*belongs to .*--store/)],
+    status: 502,
+    detail: expect.stringMatching(/nothing was sent.*belongs to .*--store/),
   });
-  expect(await second.json(`/state/${topic}`)).toMatchObject({ entries: [{ key: "B" }] });
+  expect(await second.json(`/state/${topic}`)).toMatchObject({ entries: [] });
 });
 
 test("a store that cannot be opened or written is reported, and fails only durable values", async () => {
@@ -150,11 +152,11 @@ test("a store that cannot be opened or written is reported, and fails only durab
   const [served, panel] = await Promise.all([cellar.serve(), cellar.join("panel")]);
   panel.plexus.state(Temperature);
   writeFileSync(cellar.file("plexo-store"), "");
-  expect(await served.post(at(2))).toMatchObject({ warnings: [expect.stringMatching(/loses it/)] });
+  expect(await served.post(at(2))).toMatchObject({ status: 502, reason: "unstored" });
   await expect(served.call("send", { topic, json: JSON.stringify(at(3)) })).rejects.toThrow(
     /nothing was sent/,
   );
-  await panel.shows(2);
+  expect(await served.json(`/state/${topic}`)).toMatchObject({ entries: [] });
   expect((await served.request("/health")).status).toBe(503);
   rmSync(cellar.file("plexo-store"));
   expect(await served.post(at(4))).toMatchObject({ warnings: [] });

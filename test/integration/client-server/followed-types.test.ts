@@ -67,7 +67,7 @@ test("a publisher overrules a follower, also after it has gone", async () => {
   expect(await post()).toMatchObject({ kept: false });
 });
 
-test("a durable post with an unknown key is refused, and each value keeps its time limit", async () => {
+test("a durable post with an unknown key is refused, and --stale-after spares a setting", async () => {
   const first = await start(makeFolder(), "--stale-after", "1ms");
   const page = await first.connect();
   await page.command({ op: "subscribe", type: page.declare(Celsius, durable) });
@@ -82,14 +82,12 @@ test("a durable post with an unknown key is refused, and each value keeps its ti
     expect(await first.json(topics + query, value)).toMatchObject({ status: 400 });
   await page.roundTrip();
   expect(page.all({ text: reading("B", 2) })).toEqual([]);
-  expect(await first.json(`${topics}?key=b`, value)).toMatchObject({
-    warnings: [expect.stringContaining("expires after 1 ms")],
-  });
+  expect(await first.json(`${topics}?key=b`, value)).toMatchObject({ warnings: [] });
   const second = await first.restart();
   expect(await second.json(state)).toMatchObject({
     entries: [
       { key: "a", isStale: false },
-      { key: "b", stale: { reason: "expired" } },
+      { key: "b", isStale: false },
     ],
   });
 });

@@ -90,21 +90,27 @@ test("a key keeps its range while no writer follows it", async () => {
 });
 
 test.each([
-  ["has that range", "writer", upTo(40)],
-  ["has another range since", "writer", upTo(41)],
-  ["may only read", "reader", upTo(40)],
-])(
-  "beside another key's writer, a key keeps its range if its controller %s",
-  async (_, role, type) => {
-    const site = await upgradedSite(upTo(40), upTo(30));
-    await site.writer("lager", upTo(30));
-    await site.expectLimit("A", 30);
-    const { state } = await site[role]("ale", type);
-    await site.expectLimit("A", 40);
-    await site.change("A", 35);
-    await expect.poll(() => state.fresh("A")).toMatchObject({ target: 35 });
-  },
-);
+  ["has that range", upTo(40)],
+  ["has another range since", upTo(41)],
+])("beside another key's writer, a key keeps its range if its controller %s", async (_, type) => {
+  const site = await upgradedSite(upTo(40), upTo(30));
+  await site.writer("lager", upTo(30));
+  await site.expectLimit("A", 30);
+  const { state } = await site.writer("ale", type);
+  await site.expectLimit("A", 40);
+  await site.change("A", 35);
+  await expect.poll(() => state.fresh("A")).toMatchObject({ target: 35 });
+});
+
+test("a reader's wider range admits no value that the only writer would refuse", async () => {
+  const site = await upgradedSite(upTo(40), upTo(30));
+  const { state } = await site.writer("thermostat", upTo(30));
+  await site.expectLimit("A", 30);
+  await site.reader("display", upTo(40));
+  await site.expectLimit("A", 40);
+  await expect(site.change("A", 35)).rejects.toThrow("must be at most 30");
+  expect(state.fresh("A")).toMatchObject({ target: 20 });
+});
 
 test("a key keeps a unit that only its description names", async () => {
   const described = (unit: string) => setPointWith({ target: z.number().describe(unit) });

@@ -10,12 +10,12 @@ import { brewery, clientOf, openSite, plexusOf, reading } from "./site.ts";
 const Limit = new Neuron("Limit", brewery, jsonCodec(reading()), { keep: "tank", durable: true });
 const body = { tank: "A", degrees: 2 };
 
-test("a gateway without a store warns", async () => {
+test("a gateway without a store refuses a durable value", async () => {
   const { program, call } = await openSite();
   program.state(Limit);
   await expect
     .poll(async () => (await call(`/topics/${Limit.name}`, { body })).json)
-    .toMatchObject({ kept: true, warnings: [expect.stringMatching(/has no store/)] });
+    .toMatchObject({ status: 502, detail: expect.stringMatching(/has no store/) });
 });
 
 test("a gateway writes values and withdrawals to the store of its plexus", async () => {

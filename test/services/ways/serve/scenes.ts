@@ -121,23 +121,7 @@ export const scenes: readonly (Scene<WriterName, Stage> & { needsDeclaredType?: 
         instead: "own store",
         run: (stage) => storeAndDelete(stage, stage.site.ownDisk),
       },
-      { ways: ["Python, `mesh://`"], instead: "error", run: expectNoStore },
-      {
-        ways: ["command"],
-        instead: "warning",
-        async run(stage) {
-          const { site, writer, family, good } = stage;
-          expect(await writer.send(family.Setting, good, family)).toMatch(/durable/);
-          const { origin, token } = site.server;
-          const url = `${origin}/state/${family.Setting.name}/${good.tank}`;
-          const headers = { authorization: `Bearer ${token}` };
-          await expect
-            .poll(async () => (await fetch(url, { headers })).json(), often)
-            .toMatchObject({ value: good });
-          await expectHandled(stage, good);
-          expect(await storedOn(site.disk, stage)).toEqual([]);
-        },
-      },
+      { ways: ["Python, `mesh://`", "command"], instead: "error", run: expectNoStore },
     ],
   },
   {
@@ -158,7 +142,7 @@ export const scenes: readonly (Scene<WriterName, Stage> & { needsDeclaredType?: 
       expect(await storedOn(site.disk, stage)).toEqual([good.value]);
     },
     lacks: [
-      { ways: ["Python, `mesh://`"], instead: "error", run: expectNoStore },
+      { ways: ["Python, `mesh://`", "command"], instead: "error", run: expectNoStore },
       {
         ways: ["plexus"],
         instead: "stale",
@@ -171,21 +155,6 @@ export const scenes: readonly (Scene<WriterName, Stage> & { needsDeclaredType?: 
           await expectShown(site, family.Setting, { value, isStale: true }, () =>
             writer.send(family.OutdatedSetting, bad, family),
           );
-          expect(await storedOn(site.disk, stage)).toEqual([good.value]);
-        },
-      },
-      {
-        ways: ["command"],
-        instead: "warning",
-        async run(stage) {
-          const { site, writer, family, good } = stage;
-          await storeGood(stage);
-          const [[bad, field]] = misfitsOf(stage);
-          // The command sends no key, and a reader finds that of a refused value only in JSON.
-          const isStale = family.format === "json";
-          await expectShown(site, family.Setting, { value: good, isStale }, async () => {
-            expect(await writer.send(family.Setting, bad, family).catch(String)).toMatch(field);
-          });
           expect(await storedOn(site.disk, stage)).toEqual([good.value]);
         },
       },
