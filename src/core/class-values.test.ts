@@ -1,14 +1,15 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { avroCodec } from "../codec/avro.ts";
 import { cborCodec } from "../codec/cbor.ts";
 import type { Codec } from "../codec/codec.ts";
+import { compressedCodec } from "../codec/compressed.ts";
 import { jsonCodec } from "../codec/json.ts";
 import { msgpackCodec } from "../codec/msgpack.ts";
 import { pickleCodec } from "../codec/pickle.ts";
 import { messageSchema, protobufCodec } from "../codec/protobuf.ts";
-import { structuredCloneCodec } from "../codec/structured-clone.ts";
+import { dataClass, structuredCloneCodec } from "../codec/structured-clone.ts";
 import { decodeValue, encodeValue } from "./class-values.ts";
 import { Impulse } from "./impulse.ts";
 import { Namespace } from "./namespace.ts";
@@ -157,4 +158,117 @@ test.each<[ValueClass<unknown>, string]>([
   expect(incidents).toEqual([
     { kind: "class-not-restored", topic: neuron.name, message: expect.stringContaining(reason) },
   ]);
+});
+
+describe.each(["dev", new Namespace("dev")])(
+  "a received value in the namespace %o",
+  (namespace) => {
+    test.each<Codec<unknown>>([
+      anyJson,
+      jsonCodec(z.record(z.string(), z.number())),
+      pickleCodec("any"),
+    ])("is sent again as a copy or proxy, with $name", (codec) => {
+      class Tank {
+        celsius = 30;
+        get isTooWarm(): boolean {
+          return this.celsius > 15;
+        }
+      }
+      const neuron = new Neuron<unknown>(Tank, namespace, codec);
+      const list = new Neuron("Tanks", namespace, anyJson);
+      const bytes = codec.encode({ celsius: 1 });
+      const tank = decodeValue(neuron, bytes) as Tank;
+      for (const copy of [
+        new Proxy(tank, {}),
+        Object.assign(Object.create(Object.getPrototypeOf(tank)), tank),
+      ]) {
+        expect(encodeValue(neuron, copy)).toEqual(bytes);
+        expect(anyJson.decode(encodeValue(list, [copy]))).toEqual([{ celsius: 1 }]);
+      }
+    });
+  },
+);
+
+test("a default never replaces a getter, even after an instance was received", () => {
+  class Tank {
+    celsius = 30;
+    get warm(): boolean {
+      return this.celsius > 20;
+    }
+  }
+  decodeValue(new Neuron<unknown>(Tank, "dev", anyJson), anyJson.encode({}));
+  const tank = z.object({ celsius: z.number(), warm: z.boolean().default(false) });
+  const neuron = new Neuron<unknown>(
+    "Report",
+    "dev",
+    jsonCodec(z.union([tank, z.object({ tank })])),
+  );
+  for (const value of [new Tank(), { tank: new Tank() }])
+    expect(() => encodeValue(neuron, value)).toThrow("warm is inherited");
+});
+
+describe("a subclass", () => {
+  class Cask {
+    litres = 50;
+    price(): number {
+      return this.litres * 2;
+    }
+  }
+  class OakCask extends Cask {
+    override price(): number {
+      return this.litres * 3;
+    }
+  }
+  const litres = z.object({ litres: z.number() });
+  const refusal = /OakCask would arrive as its base class; give it its own neuron/;
+  const restoring = (Class) =>
+    z.codec(litres, z.instanceof(Class), {
+      encode: (cask) => ({ ...cask }),
+      decode: (data) => Object.assign(new Class(), data),
+    });
+
+  test.each<Codec<unknown>>([
+    jsonCodec(litres),
+    jsonCodec(),
+    msgpackCodec(litres),
+    cborCodec(litres),
+    structuredCloneCodec(),
+    compressedCodec(anyJson),
+    avroCodec({ type: "record", name: "Cask", fields: [{ name: "litres", type: "int" }] }),
+  ])("is refused each time with $name, unlike the class and a plain object", (codec) => {
+    const neuron = new Neuron<unknown>(Cask, shop, codec);
+    const received = receive(OakCask, { litres: 50 });
+    for (const value of [new OakCask(), new Proxy(new OakCask(), {}), received])
+      expect(() => encodeValue(neuron, value)).toThrow(refusal);
+    for (const value of [new Cask(), { litres: 50 }])
+      expect(decodeValue(neuron, encodeValue(neuron, value))).toStrictEqual(new Cask());
+  });
+
+  test.each<Codec<unknown>>([
+    jsonCodec(restoring(OakCask)),
+    structuredCloneCodec(dataClass(OakCask, { litres: "number" })),
+  ])("is sent if the $name codec restores it", (codec) => {
+    const neuron = new Neuron<unknown>(Cask, shop, codec);
+    expect(decodeValue(neuron, encodeValue(neuron, new OakCask()))).toStrictEqual(new OakCask());
+  });
+
+  test("is refused inside a value, if a z.codec restores only its base class", () => {
+    const codec = jsonCodec(z.object({ casks: z.array(restoring(Cask)) }));
+    expect(() => codec.encode({ casks: [new Cask(), new OakCask()] })).toThrow(refusal);
+    const plain = { casks: [new Cask()] };
+    expect(codec.decode(codec.encode(plain))).toStrictEqual(plain);
+  });
+
+  test("of a built-in class is sent", () => {
+    const neuron = new Neuron<unknown>(Uint8Array, shop, msgpackCodec());
+    expect([...decodeValue(neuron, encodeValue(neuron, Buffer.of(1)))]).toEqual([1]);
+  });
+
+  test("never makes a sender call a program's own decode", () => {
+    const decode = vi.fn<() => unknown>();
+    const own = { name: "own", encode: () => Uint8Array.of(1), decode };
+    for (const codec of [own, compressedCodec(own), { ...anyJson, decode }])
+      encodeValue(new Neuron<unknown>(Cask, shop, codec), new OakCask());
+    expect(decode).not.toHaveBeenCalled();
+  });
 });

@@ -8,13 +8,10 @@ export const instances: {
   sent: unknown;
   /** A codec refuses an instance that `mayBeCopy`, unless a neuron tries again with "accepted". */
   copies: "refused" | "accepted" | undefined;
-  /** Set by a codec that has found no instance in this value, which spares the neuron its search. */
-  plainValue: unknown;
 } = shareState("instances", {
   restored: new WeakSet(),
   sent: undefined,
   copies: undefined,
-  plainValue: undefined,
 });
 
 /** The prototypes of all restored instances. */

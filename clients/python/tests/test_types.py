@@ -5,7 +5,7 @@ import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import Annotated, Any, NamedTuple
+from typing import Annotated, Any, Generic, NamedTuple, TypeVar
 
 import pytest
 from brewery import Reading
@@ -22,6 +22,7 @@ from typing_extensions import TypedDict
 
 from plexo_connect import CodecError, Neuron, Unit
 
+T = TypeVar("T")
 NAIVE = datetime.fromisoformat("2026-01-31T10:00:00.5")
 
 
@@ -83,18 +84,18 @@ def neuron_of(annotation, default=..., **options):
         (datetime, NAIVE, "/field: the time has no time zone"),
         (dict[datetime, int], {NAIVE: 1}, "/field: the time has no time zone"),
         (Any, NAIVE, "/field: the time has no time zone"),
-        (Probe, NamedProbe(), "/field/name: Probe lacks"),
-        (Probe | None, LooseProbe(more=1), "/field/more: Probe lacks"),
-        (dict[str, Sequence[Probe]], {"a": [NamedProbe()]}, "/field/a/0/name: Probe lacks"),
-        (Tree, Tree(parts=[Tree(parts=[NamedProbe()])]), "/field/parts/0/parts/0/name"),
-        (tuple[Probe, NamedProbe], (NamedProbe(), NamedProbe()), "/field/0/name: Probe lacks"),
-        (tuple[Probe, ...], (Probe(), NamedProbe()), "/field/1/name: Probe lacks"),
-        (Pair, Pair(NamedProbe(), NamedProbe()), "/field/0/name: Probe lacks"),
-        (Rack, {"inner": {"plain": NamedProbe()}}, "/field/inner/plain/name: Probe lacks"),
-        (list[Probe] | NamedProbe, [NamedProbe()], "/field/0/name: Probe lacks"),
-        (list[Probe] | dict[str, NamedProbe], [NamedProbe()], "/field/0/name: Probe lacks"),
-        (Point, HighPoint(1, 2), "/field/z: Point lacks"),
-        (Reading, Fahrenheit(tank="A", value=68), "/field/value: Reading has another unit"),
+        (Probe, NamedProbe(), "/field: NamedProbe would"),
+        (Probe | None, LooseProbe(more=1), "/field: LooseProbe would"),
+        (dict[str, Sequence[Probe]], {"a": [NamedProbe()]}, "/field/a/0: NamedProbe would"),
+        (Tree, Tree(parts=[Tree(parts=[NamedProbe()])]), "/field/parts/0/parts/0: NamedProbe"),
+        (tuple[Probe, NamedProbe], (NamedProbe(), NamedProbe()), "/field/0: NamedProbe would"),
+        (tuple[Probe, ...], (Probe(), NamedProbe()), "/field/1: NamedProbe would"),
+        (Pair, Pair(NamedProbe(), NamedProbe()), "/field/0: NamedProbe would"),
+        (Rack, {"inner": {"plain": NamedProbe()}}, "/field/inner/plain: NamedProbe would"),
+        (list[Probe] | NamedProbe, [NamedProbe()], "/field/0: NamedProbe would"),
+        (list[Probe] | dict[str, NamedProbe], [NamedProbe()], "/field/0: NamedProbe would"),
+        (Point, HighPoint(1, 2), "/field: HighPoint would"),
+        (Reading, Fahrenheit(tank="A", value=68), "/field: Fahrenheit would"),
         (list[Probe], [Reading(tank="A", value=1)], "/field/0: it must be a Probe"),
         (float, "11.4", "/field: Input should be a valid number"),
         (Annotated[int, Field(le=5)], 6, "/field: Input should be less"),
@@ -152,9 +153,21 @@ def test_value_goes_there_and_back(annotation, value, sent):
     assert neuron.codec.decode(text).field == value
 
 
-def test_subclass_that_loses_nothing_is_sent():
-    codec = Neuron("Probes", "dev", tuple[Probe, Probe | NamedProbe]).codec
-    assert codec.decode(codec.encode((LooseProbe(), NamedProbe()))) == (Probe(), NamedProbe())
+def test_subclass_without_further_fields_is_refused():
+    class DeepProbe(Probe):
+        pass
+
+    with pytest.raises(CodecError, match="DeepProbe would arrive as its base class Probe"):
+        Neuron("Probe", "dev", Probe).codec.encode(DeepProbe())
+
+
+def test_declared_subclass_and_parametrized_model_are_sent():
+    class Page(BaseModel, Generic[T]):
+        first: T
+
+    codec = Neuron("Probes", "dev", tuple[Page, Probe | NamedProbe]).codec
+    sent = (Page[int](first=1), NamedProbe())
+    assert codec.decode(codec.encode(sent)) == (Page(first=1), NamedProbe())
 
 
 class User(BaseModel):
@@ -227,7 +240,7 @@ def test_large_float_of_javascript_is_read():
 def test_value_of_another_model_is_refused():
     with pytest.raises(CodecError, match="must be a Sample, not a Probe"):
         neuron_of(float).codec.encode(Probe())
-    with pytest.raises(CodecError, match="/name: Probe lacks"):
+    with pytest.raises(CodecError, match="NamedProbe would arrive as its base class Probe"):
         Neuron("Probe", "dev", Probe).codec.encode(NamedProbe())
 
 

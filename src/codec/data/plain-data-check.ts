@@ -2,7 +2,7 @@
  * Finds the parts of a value that a format cannot represent, before a library silently changes
  * them.
  */
-import { instances, isPlainInstance } from "../../util/plain-instances.ts";
+import { isPlainInstance } from "../../util/plain-instances.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { inheritedDataOf } from "./inherited-data.ts";
 import { pointerOf, validationError } from "./validation-error.ts";
@@ -45,7 +45,6 @@ export class PlainDataCheck {
   /** Caches `inheritedDataOf` for the classes of neurons. */
   readonly #inheritedData = new WeakMap<object, string>();
   #leavesOut = false;
-  #hasInstance = false;
 
   constructor(format: DataFormat, depthMax: number) {
     this.#format = format;
@@ -59,7 +58,6 @@ export class PlainDataCheck {
   hasUndefined(value: unknown): boolean {
     let fault: Fault | undefined;
     this.#leavesOut = false;
-    this.#hasInstance = false;
     try {
       fault = this.#faultIn(value, this.#depthMax);
     } catch (cause) {
@@ -70,7 +68,6 @@ export class PlainDataCheck {
       const { path, reason } = fault;
       throw validationError({ subject: "value", pointer: pointerOf(path.reverse()), reason });
     }
-    instances.plainValue = this.#hasInstance ? undefined : value;
     return this.#leavesOut;
   }
 
@@ -102,7 +99,6 @@ export class PlainDataCheck {
 
   #faultInElements(elements: readonly unknown[], levelsLeft: number): Fault | undefined {
     if (hasToJson(elements)) return leafFault(toJsonReason);
-    if (elements.constructor !== Array) this.#hasInstance = true;
     for (let index = 0; index < elements.length; index += 1) {
       const found = this.#faultIn(elements[index], levelsLeft);
       if (found !== undefined) {
@@ -116,8 +112,6 @@ export class PlainDataCheck {
   #faultInFields(object: object, levelsLeft: number): Fault | undefined {
     const prototype = Reflect.getPrototypeOf(object);
     if (prototype !== Object.prototype && prototype !== null) {
-      if (prototype !== Date.prototype && prototype !== Uint8Array.prototype)
-        this.#hasInstance = true;
       if (this.#format.isValue?.(object)) return faultFor(this.#format.faultInValue?.(object));
       const found = this.#faultInInstance(object, prototype);
       if (found !== undefined) return found;

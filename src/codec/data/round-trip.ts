@@ -1,6 +1,7 @@
 /** Compares the value that a sender gives with the value that a receiver would get. */
 import { isMembers, isSame, kindOf, type Members } from "../../util/collections/is-same.ts";
 import type { Path } from "../../util/encoding-context.ts";
+import { isOfSubclass } from "../../util/subclasses.ts";
 
 /** A part that arrives as something else. */
 export interface Change {
@@ -74,6 +75,23 @@ export class Differences {
 export function isClose(one: unknown, other: unknown): boolean {
   if (typeof one !== "number" || typeof other !== "number") return isSame(one, other);
   return Math.abs(one - other) <= 1e-12 + 1e-14 * Math.abs(one);
+}
+
+/** Finds the first instance that is received as an instance of its base class. */
+export function lostSubclassIn(sent: unknown, received: unknown): object | undefined {
+  if (sent === received || !isMembers(sent) || !isMembers(received)) return undefined;
+  if (isOfSubclass(sent, Reflect.getPrototypeOf(received))) return sent;
+  if (isCollection(sent) && isCollection(received)) return lostSubclassIn([...sent], [...received]);
+  if (ArrayBuffer.isView(sent)) return undefined;
+  for (const key of Array.isArray(received) ? received.keys() : Object.keys(received)) {
+    const found = lostSubclassIn(sent[key], received[key]);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+function isCollection(value: object): value is Iterable<unknown> {
+  return value instanceof Map || value instanceof Set;
 }
 
 export function partAt(value: unknown, path: readonly PropertyKey[]): unknown {

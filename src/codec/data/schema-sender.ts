@@ -7,12 +7,21 @@ import { isMembers, isSame } from "../../util/collections/is-same.ts";
 import { encoding, type Path } from "../../util/encoding-context.ts";
 import { CodecError } from "../../util/errors.ts";
 import { instances } from "../../util/plain-instances.ts";
+import { subclassReason } from "../../util/subclasses.ts";
 import { describe } from "../../util/text/describe-value.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Validate } from "../codec.ts";
 import { DeclaredMembers } from "./declared-members.ts";
 import { checkOwnMembers, type OmissionOptions, omitByDocument, omitByOutput } from "./omission.ts";
-import { type Change, Differences, isClose, partAt, without, withPart } from "./round-trip.ts";
+import {
+  type Change,
+  Differences,
+  isClose,
+  lostSubclassIn,
+  partAt,
+  without,
+  withPart,
+} from "./round-trip.ts";
 import { encodeByZod, hasZodCodec, isByZodCodec, mayConvert } from "./schema-inspection.ts";
 import { validateWith } from "./standard-schema.ts";
 import { pointerOf, validationError } from "./validation-error.ts";
@@ -83,6 +92,10 @@ export class SchemaSender {
       if (isMembers(wire) && wire === instances.sent)
         checkOwnMembers(wire, Object.keys(output ?? {}), []);
       const given = this.#inverse === undefined ? wire : value;
+      // Only a conversion creates instances.
+      const lost = this.#inverse && lostSubclassIn(value, output);
+      if (lost !== undefined)
+        throw validationError({ subject: "value", pointer: "", reason: subclassReason(lost) });
       if (isInput || isSame(given, output)) return wire;
       encoding.isConverted = true;
       return this.#judge(given, wire, output, failure);

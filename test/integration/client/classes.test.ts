@@ -1,4 +1,4 @@
-import { Neuron, Question } from "plexo";
+import { Neuron, PlexoError, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { fileStore } from "plexo/store";
 import { expect, test, vi } from "vitest";
@@ -56,7 +56,7 @@ test("a value from a store is an instance", async () => {
 });
 
 test.each(["plexus", "client"])(
-  "a %s reports the subclass of a kept value, a request and a reply",
+  "a %s refuses the subclass of a kept value, a request and a reply",
   async (way) => {
     class Bag {
       width = 2;
@@ -73,19 +73,20 @@ test.each(["plexus", "client"])(
     const site = await serve();
     const { client } = await visit(site);
     const sender = way === "plexus" ? site.plexus : client;
-    const lost: unknown[] = [];
-    sender.on("incident", ({ kind, message }) => {
-      if (kind === "class-not-restored") lost.push(message.split(" ")[2]);
-    });
     const other = (await visit(site)).client;
-    await sender.transmit(Bags, new Kept());
+    const received = await collect(other, Bags);
+    const refusal = (name: string) => `${name} would arrive as its base class`;
+    await expect(sender.transmit(Bags, new Kept())).rejects.toThrow(refusal("Kept"));
+    await sender.transmit(Bags, new Bag());
+    await expect.poll(() => received).toStrictEqual([new Bag()]);
     await other.answer(Pack, () => new Sack()).ready;
-    await sender.ask(Pack, new Request());
-    await sender.ask(Pack, new Request());
+    await expect(sender.ask(Pack, new Request())).rejects.toThrow(refusal("Request"));
+    const incidents: string[] = [];
+    sender.on("incident", ({ message }) => void incidents.push(message));
     const Fetch = new Question(new Neuron("Fetch", namespace, codec), Pack.answered);
     await sender.answer(Fetch, () => new Reply()).ready;
-    await other.ask(Fetch, { width: 1 });
-    expect(lost).toEqual(["Kept", "Request", "Reply"]);
+    await expect(other.ask(Fetch, { width: 1 })).rejects.toThrow(PlexoError);
+    await expect.poll(() => incidents.join()).toContain(refusal("Reply"));
   },
 );
 

@@ -1,22 +1,19 @@
 """Finds objects of another class than the declared one.
 
-pydantic writes them as the declared class, which drops their own fields and units.
+pydantic writes them as the declared class, which drops their own fields, units and methods.
 """
 
-import json
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import is_dataclass
-from functools import lru_cache
 from typing import Any
 
-from pydantic import BaseModel, TypeAdapter
+from pydantic import BaseModel
 
 from ._fields import FieldError, members_of
 
 # The members of a core schema that hold further schemas of the same value.
 _is_part = re.compile(r"(?!json_)(\w+_)?schema|choices|steps").fullmatch
-_find_units = re.compile(r'"unit": "([^"]*)"').findall
 
 # These steps stand for every item of a collection, and for every value of a mapping.
 _ITEMS, _VALUES = object(), object()
@@ -138,29 +135,15 @@ def _fields_in(schema: Any) -> dict[str, Any]:
 
 
 def _declared_base(value: object, declared: set[type], pointer: str) -> type:
-    """Return the class as which pydantic writes the value, if that loses nothing."""
+    """Return the class as which pydantic writes the value, unless that is a base class."""
     given: type = type(value)
     base = next((each for each in given.__mro__ if each in declared), None)
     if base is None:
         expected = " or ".join(sorted(each.__name__ for each in declared))
         raise FieldError(pointer, f"it must be a {expected}, not a {given.__name__}")
-    if base is object:
-        return base
-    known, own = _units_by_field(base), _units_by_field(given)
-    if getattr(base, "model_config", {}).get("extra") != "allow":
-        own = own | {name: set() for name in getattr(value, "model_extra", None) or ()}
-    for name, units in own.items():
-        if name not in known:
-            raise FieldError(f"{pointer}/{name}", f"{base.__name__} lacks this field")
-        if units and known[name] and units != known[name]:
-            raise FieldError(f"{pointer}/{name}", f"{base.__name__} has another unit")
+    # pydantic implements `Page[int]` as a subclass of `Page`.
+    origin = getattr(given, "__pydantic_generic_metadata__", {}).get("origin")
+    if base not in (object, origin):
+        reason = f"{given.__name__} would arrive as its base class {base.__name__}"
+        raise FieldError(pointer, f"{reason}; declare a union, or give it its own neuron")
     return base
-
-
-@lru_cache(maxsize=1024)
-def _units_by_field(cls: type) -> dict[str, set[str]]:
-    schema = TypeAdapter(cls).json_schema(by_alias=False)
-    if "$ref" in schema:
-        schema = schema["$defs"][schema["$ref"].rpartition("/")[2]]
-    fields = schema.get("properties", {"root": schema})
-    return {name: set(_find_units(json.dumps(field))) for name, field in fields.items()}
