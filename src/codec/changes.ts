@@ -41,7 +41,7 @@ const searchedMax = 500;
 
 /**
  * Pairs each field that only the writer has with one of the same type that only the reader has:
- * beside it under another name, or in another object under the same name. A field of the reader
+ * beside it under another name, or in another object under a related name. A field of the reader
  * that has a default needs neither the same type nor the same name.
  */
 export function renames(reader: Outline, writer: Outline): Obstacle[] {
@@ -90,14 +90,47 @@ function mayBeRenamed(one: Named, other: Named): boolean {
 
 /** Leaves the moves inside one nested object to the comparison of that object. */
 function moves(taken: NestedFields, sent: NestedFields): Obstacle[] {
-  const unsent = [...taken].flatMap(([pointer, field]) => (sent.has(pointer) ? [] : field));
-  return [...sent].flatMap(([pointer, { path, type }]) => {
-    if (taken.has(pointer)) return [];
-    const other = unsent.find(
-      (each) => each.type === type && each.path[0] !== path[0] && areNamedAlike(each.path, path),
-    );
+  const [unsent, ignored] = [fieldsOnlyIn(taken, sent), fieldsOnlyIn(sent, taken)];
+  return ignored.flatMap((field) => {
+    const { path, type } = field;
+    const candidates = unsent.filter((each) => each.type === type && each.path[0] !== path[0]);
+    const other =
+      candidates.find((each) => areNamedAlike(each.path, path)) ??
+      candidates.find((each) => mentions(each, field) || mentions(field, each));
     return other === undefined ? [] : guess(path, other.path, "moved");
   });
+}
+
+type WordedField = OutlineField & {
+  readonly path: Path;
+  readonly words: ReadonlySet<string>;
+  /** The first word of each name in the path. */
+  readonly subjects: readonly string[];
+};
+
+function fieldsOnlyIn(own: NestedFields, other: NestedFields): WordedField[] {
+  return [...own].flatMap(([pointer, field]) => {
+    if (other.has(pointer)) return [];
+    const words = field.path.map(wordsOf);
+    return {
+      ...field,
+      words: new Set(words.flat()),
+      subjects: words.flatMap(([first]) => first ?? []),
+    };
+  });
+}
+
+/** In lower case and singular. Short words, such as `id` and `is`, relate no fields. */
+function wordsOf(name: string): string[] {
+  return name
+    .split(/[\s_-]|(?<=\p{Ll})(?=\P{Ll})/u)
+    .filter((word) => word.length > 2)
+    .map((word) => word.toLowerCase().replace(/s$/, ""));
+}
+
+/** `discountCents` mentions `discount.amount`, but `retryCount` does not mention `stats.errorCount`. */
+function mentions({ words }: WordedField, { subjects }: WordedField): boolean {
+  return subjects.some((subject) => words.has(subject));
 }
 
 /** Finds a default that the reader gets, while it ignores a field that may have the real value. */
