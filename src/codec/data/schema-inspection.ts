@@ -210,7 +210,8 @@ function zodChildren({ _zod: { def, innerType } }: Zod): Zod[] {
   return all.filter((child): child is Zod => isMembers(child));
 }
 
-function somePart<Part>(
+/** Whether `test` holds for the root or a descendant. It visits a limited number of parts. */
+export function somePart<Part>(
   root: Part,
   childrenOf: (part: Part) => Part[],
   test: (part: Part) => boolean,
