@@ -5,6 +5,7 @@ import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from enum import Enum, IntEnum
 from typing import Annotated, Any, Generic, NamedTuple, TypeVar
 
 import pytest
@@ -274,3 +275,17 @@ def test_iterable_is_rejected():
 def test_unknown_key_field_is_rejected():
     with pytest.raises(ValueError, match="no key field 'tank'"):
         neuron_of(str, keep="tank")
+
+
+@pytest.mark.parametrize(
+    ("members", "names"),
+    [
+        (IntEnum("Mode", {"OFF": 0, "HEAT": 1, "LAST": 1}), ["OFF", "HEAT", "LAST"]),
+        (Enum("Mode", {"HEAT": 2, "OFF": 1}), ["HEAT", "OFF"]),
+        (Enum("Mode", {"OFF": "off", "HEAT": "heat"}), None),
+        (IntEnum("Mode", {"integer_0": 0, "integer__1": -1}), None),
+    ],
+)
+def test_numeric_enum_carries_its_names(members, names):
+    schema = json.loads(neuron_of(members).codec.schema_text)
+    assert schema["$defs"]["Mode"].get("x-enum-varnames") == names

@@ -33,8 +33,10 @@ function hasUnit(part: Part): boolean {
 
 /** Calls no getter. That of zod's `shape` has its fields in `raw`. */
 function definedIn(part: Part): unknown[] {
-  return Object.values(Object.getOwnPropertyDescriptors(part._zod?.def ?? part)).map(
-    ({ get, value }): unknown => (get ? Reflect.get(get, "raw") : value),
+  const descriptors: Record<string, { readonly get?: object; readonly value?: unknown }> =
+    Object.getOwnPropertyDescriptors(part._zod?.def ?? part);
+  return Object.values(descriptors).map(({ get, value }): unknown =>
+    get ? Reflect.get(get, "raw") : value,
   );
 }
 
@@ -42,7 +44,7 @@ function lazyIn(part: Part): unknown[] {
   try {
     if (part._zod) return [part._zod.innerType, part._zod.def["shape"]];
     const { getter, entries } = part;
-    if (typeof getter === "function") return [getter()];
+    if (typeof getter === "function") return [Reflect.apply(getter, part, [])];
     return isMembers(entries) ? Object.values(entries) : [];
   } catch {
     // The getter of valibot's `lazy` may need a value.

@@ -5,6 +5,7 @@
  */
 import { isObject } from "../../util/checks/is-object.ts";
 import { isSameData } from "./deep-equal.ts";
+import { namesKeyword } from "./enum-names.ts";
 
 export const hints = {
   /** A fallback or a coercion replaces other values, or nothing is validated. */
@@ -51,8 +52,17 @@ export function comparableFormOf<Schema>(schema: Schema): Schema | Draft {
   return { ...schema, $comment: $comment.replace(` ${hints.refined}`, "") };
 }
 
-/** Whether two schema texts are of the same version. @throws {SyntaxError} */
+/**
+ * Whether two schema texts are of the same version. A stored schema may also lack the names of its
+ * enums. @throws {SyntaxError}
+ */
 export function isSameVersion(one: string, other: string): boolean {
-  if (one.includes(hints.refined) === other.includes(hints.refined)) return one === other;
-  return isSameData(comparableFormOf(JSON.parse(one)), comparableFormOf(JSON.parse(other)));
+  const isInOnlyOne = (text: string): boolean => one.includes(text) !== other.includes(text);
+  const ignoresNames = isInOnlyOne(namesKeyword);
+  if (!ignoresNames && !isInOnlyOne(hints.refined)) return one === other;
+  const parse = (text: string): unknown =>
+    JSON.parse(text, (key, value: unknown) =>
+      ignoresNames && key === namesKeyword ? undefined : value,
+    );
+  return isSameData(comparableFormOf(parse(one)), comparableFormOf(parse(other)));
 }

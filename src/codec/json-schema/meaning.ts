@@ -17,6 +17,7 @@ import { isSameData } from "./deep-equal.ts";
 import { Discriminators, isPrimitive } from "./discriminators.ts";
 import { hasDefault, hasHint, isSameVersion } from "./hints.ts";
 import { elementsOf } from "./members.ts";
+import { renumbering } from "./renumbering.ts";
 import { type Keywords, memberOf, type Part, partsByName, UnsupportedSchema } from "./subschema.ts";
 import { parseUntrusted } from "./untrusted.ts";
 import { isAmong, TooComplex, type Variant, valuesIn, variantsOf } from "./variants.ts";
@@ -165,6 +166,7 @@ class MeaningComparison {
       members.set(name, this.#compare(taken.get(name) ?? taken.get("*") ?? true, part, depth));
     }
     const ofUnit = unitChange(unitOf(reader, this.#reader), unitOf(writer, this.#writer));
+    const ofValue = [...ofUnit, ...renumbering(reader, writer)];
     const ofDefault = changeOf(
       "default",
       annotationOf(reader, "default"),
@@ -175,9 +177,9 @@ class MeaningComparison {
     const ofFields = writer.type === "object" ? this.#readFields(reader, writer) : undefined;
     const inMembers = [...members].flatMap(([name, { changes }]) => below([name], changes));
     return {
-      changes: [...ofUnit, ...ofDefault, ...inMembers, ...(ofFields?.changes ?? [])],
+      changes: [...ofValue, ...ofDefault, ...inMembers, ...(ofFields?.changes ?? [])],
       changesFor: (value) => [
-        ...(value === null ? [] : ofUnit),
+        ...(value === null ? [] : ofValue),
         ...ofFallback,
         ...(ofFields?.changesFor(value) ?? []),
       ],

@@ -7,6 +7,7 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { hasZodConversion } from "../data/schema-inspection.ts";
 import { type Conversion, instanceOf, type Library, noteFlags } from "./conversion.ts";
+import { addNames } from "./enum-names.ts";
 import { addHint, type Draft } from "./hints.ts";
 
 /** The parts of zod's schemas and checks that are read. */
@@ -19,6 +20,7 @@ interface ZodPart extends StandardSchemaV1 {
       readonly pattern?: RegExp;
       readonly checks?: readonly ZodPart[];
       readonly values?: readonly unknown[];
+      readonly entries?: Draft;
       readonly format?: string;
       readonly in?: ZodPart;
       readonly innerType?: ZodPart;
@@ -48,6 +50,7 @@ const zod: Library = (_, conversion) => ({
       }
     }
     drafts.set(zodSchema, jsonSchema);
+    addNames(jsonSchema, def.entries);
     const checks = zodChecksOf(zodSchema);
     for (const { pattern } of [...checks, ...zodChecksOf(def.keyType)]) {
       noteFlags(conversion, pattern?.flags);
@@ -136,6 +139,7 @@ interface ValibotPart {
   readonly type: string;
   readonly requirement?: unknown;
   readonly literal?: unknown;
+  readonly enum?: Draft;
   readonly class?: { readonly name: string };
   readonly entries?: Readonly<Record<string, ValibotPart>>;
   readonly item?: ValibotPart;
@@ -151,6 +155,7 @@ const valibot: Library = (_, conversion) => ({
   errorMode: "ignore",
   overrideSchema({ valibotSchema: schema, jsonSchema }: ValibotStep) {
     const { type, literal, entries = {}, item } = schema;
+    addNames(jsonSchema, schema.enum);
     const isBigint = type === "bigint" || typeof literal === "bigint";
     const className = isBigint ? "BigInt" : type === "date" ? "Date" : schema.class?.name;
     Object.assign(jsonSchema, instanceOf(className, conversion));

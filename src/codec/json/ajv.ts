@@ -2,6 +2,7 @@
 
 import { UsageError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
+import { namesKeyword } from "../json-schema/enum-names.ts";
 import { stringFormats } from "./string-formats.ts";
 
 /** What plexo needs of an instance of `Ajv` or `Ajv2020`, version 8. */
@@ -90,7 +91,10 @@ export function compileAlone(schema: object, load: LoadAjv): AjvVerdict {
     throw schemaError(schemaValidator.errorsText(schemaValidator.errors, { dataVar: "schema" }));
   }
   // None of these keywords restricts values: a discriminator repeats what the branches of its union say.
-  const known = { keywords: ["unit", "problem", "discriminator"], formats: stringFormats };
+  const known = {
+    keywords: ["unit", "problem", "discriminator", namesKeyword],
+    formats: stringFormats,
+  };
   return compileIn(new Ajv({ ...ownOptions, ...known, validateSchema: false }), schema, adviceFor);
 }
 

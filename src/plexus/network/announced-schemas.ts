@@ -61,7 +61,7 @@ function mainOf(
   return sent.length === 1 || sent.every(isSelfDescribing) ? sent.at(-1) : undefined;
 }
 
-/** JSON names its members, so only a unit could make the schema of another version mislead. */
+/** JSON names its members, so only a unit or a numeric enum could make another version's schema mislead. */
 function isSelfDescribing({ notation, text }: SchemaText): boolean {
-  return notation === "json-schema" && !text.includes('"unit"');
+  return notation === "json-schema" && !/"(unit|x-enum-varnames)"/.test(text);
 }

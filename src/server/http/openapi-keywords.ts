@@ -95,7 +95,7 @@ function withEnum(part: Keywords): Keywords {
   if (values.every(Number.isInteger)) return part;
   if (!values.every((each) => typeof each === "string")) {
     const anyOf = values.map((each) => ({ const: each }));
-    return { ...without(part, "enum", "type", "format"), anyOf };
+    return { ...without(part, "enum", "x-enum-varnames", "type", "format"), anyOf };
   }
   const names = values.map((each) => each.replace(/[^a-z\d]/gi, "").toLowerCase());
   if (new Set(names).size === names.length) return part;

@@ -150,6 +150,20 @@ test.each([
     noOrder,
   ],
   [
+    "a field that is moved and renamed",
+    [reading({ discountCents: z.int().optional() })],
+    [reading({ discount: z.object({ amount: z.int() }).optional() })],
+    /discountCents .* discount\.amount instead: probably moved/,
+    noOrder,
+  ],
+  [
+    "a renumbered enum",
+    [reading({ mode: z.enum({ Heat: 1, Cool: 2 }) })],
+    [reading({ mode: z.enum({ Cool: 1, Heat: 2 }) })],
+    /\/mode: Heat is number 1 for the old version and 2 for the new version/,
+    noOrder,
+  ],
+  [
     "a removed number, which old subscribers read as 0",
     [proto("string tank = 1;\ndouble celsius = 2;")],
     [proto("string tank = 1;")],
@@ -492,4 +506,12 @@ test("a computed default passes, also if the lock file has one of its results", 
   await rm(lock);
   await record([constant]);
   expect(await check([computed], "--frozen")).toMatchObject({ exitCode: 0 });
+});
+
+test("a lock file without the names of an enum passes, and records them with --update", async () => {
+  const withModes = (modes: Record<string, number>) => [reading({ mode: z.enum(modes) })];
+  await record([reading({ mode: z.literal([1, 2]) })]);
+  expect(await check(withModes({ Heat: 1, Cool: 2 }))).toMatchObject({ exitCode: 0 });
+  await record(withModes({ Heat: 1, Cool: 2 }));
+  expect(await check(withModes({ Cool: 1, Heat: 2 }))).toMatchObject({ exitCode: 1 });
 });

@@ -47,3 +47,24 @@ test("a generated type marks the same field as a problem", { timeout: 120_000 },
   expect(JSON.parse(codec.schema.text).properties.reason).toMatchObject({ problem: true });
   expect(codec.decode(codec.encode({ reason: "no probe" }))).toEqual({ reason: "no probe" });
 });
+
+test("a generated type notices a renumbered enum", { timeout: 120_000 }, async () => {
+  const neuronsWith = (modes) =>
+    Object.entries({ Json: jsonCodec, Msgpack: msgpackCodec }).map(
+      ([name, codecOf]) => new Neuron(name, "dev", codecOf(z.object({ mode: z.enum(modes) }))),
+    );
+  const sources = neuronsWith({ Heat: 1, Cool: 2 });
+  const { faults, neurons } = await writeTypes(
+    sources.map(({ name, codec }) => ({
+      topic: name,
+      notation: "json-schema",
+      text: codec.schema.text,
+    })),
+  );
+  expect(faults).toBe("");
+  const changesOf = (other) =>
+    compatible(neurons[other.typeName], other).obstacles.map(({ change }) => change);
+  expect(sources.flatMap(changesOf)).toEqual([]);
+  for (const other of neuronsWith({ Cool: 1, Heat: 2 }))
+    expect(new Set(changesOf(other))).toEqual(new Set(["field"]));
+});

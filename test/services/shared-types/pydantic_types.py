@@ -1,7 +1,7 @@
 """The types of zod-types.js in pydantic."""
 
 from datetime import date, datetime
-from enum import Enum
+from enum import Enum, IntEnum
 from typing import Annotated, Any, Literal
 from uuid import UUID, uuid4
 
@@ -84,6 +84,16 @@ class Mode(BaseModel):
 
 class Stage(BaseModel):
     stage: Literal[1, 2, 3]
+
+
+class Phase(IntEnum):
+    OFF = 0
+    PRE_HEAT = 1
+    COOL = 2
+
+
+class Program(BaseModel):
+    step: Phase
 
 
 class Moment(BaseModel):

@@ -81,6 +81,16 @@ describe.each([
     }
   });
 
+  test("notices a renumbered enum in both directions", () => {
+    const [{ codec }, python] = pairOf("Program");
+    const texts = [codec.schema.text, python.schema];
+    for (const [reader, writer] of [texts, texts.toReversed()]) {
+      const renumbered = writer.replace(/("enum":\s*\[)\s*0,\s*1,/, "$1 1, 0,");
+      const change = { path: "/step", reason: expect.stringContaining("for the writer and 0") };
+      expect(changesOfMeaning(reader, renumbered)).toContainEqual(expect.objectContaining(change));
+    }
+  });
+
   test("passes between a plexus and a strict client without an incident", async () => {
     const { plexus, connect, incidents } = await startServer();
     const client = await connect();
@@ -154,7 +164,7 @@ test("plexo check finds a changed unit or key of a pydantic model, and refuses o
     return plexo("check", join(folder, "next.json"), "--lock", join(folder, "lock"), ...flags);
   };
   await check(text, "--update");
-  expect((await check(text, "--frozen")).stdout).toBe("No breaking changes in 25 topics\n");
+  expect((await check(text, "--frozen")).stdout).toBe("No breaking changes in 26 topics\n");
   expect((await check(imperial(text))).stdout).toMatch(/Reading.json at \/value: the unit/);
   const rekeyed = text.replace('"keep": "tank"', '"keep": "value"');
   expect((await check(rekeyed)).stdout).toContain("Breaking changes in 1 topic");

@@ -37,6 +37,7 @@ export const cases = {
   ],
   Mode: [z.object({ mode: z.enum(["on", "off"]) }), { mode: "off" }],
   Stage: [z.object({ stage: z.literal([1, 2, 3]) }), { stage: 2 }],
+  Program: [z.object({ step: z.enum({ Off: 0, PreHeat: 1, Cool: 2 }) }), { step: 1 }],
   Moment: [
     z.object({ at: z.iso.datetime({ offset: true }) }),
     { at: "2026-01-31T10:00:00Z" },

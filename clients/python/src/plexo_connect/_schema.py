@@ -16,6 +16,11 @@ NO_FLAGS = "No pattern in this schema has flags."
 LENIENT = "The program accepts other values too."
 OWN_LIMITS = "The program checks the limits of this value in its own way."
 
+# A code generator invents such names for an enum whose schema has none.
+_is_placeholder = re.compile(
+    r"(?i)(int|integer|number|float|field|value)_(_|minus_)?[\d_]+"
+).fullmatch
+
 
 @dataclass(frozen=True)
 class Description:
@@ -74,6 +79,16 @@ class _Generator(GenerateJsonSchema):
 
     def int_schema(self, schema: core_schema.IntSchema) -> JsonSchemaValue:
         return {"minimum": -INTEGER_MAX, "maximum": INTEGER_MAX, **super().int_schema(schema)}
+
+    def enum_schema(self, schema: core_schema.EnumSchema) -> JsonSchemaValue:
+        """Add the names of a numeric enum, so that plexo notices a renumbered member."""
+        result = super().enum_schema(schema)
+        members = schema["cls"].__members__
+        values = [member.value for member in members.values()]
+        is_numeric = any(type(value) in (int, float) for value in values)
+        if is_numeric and result.get("enum") == values and not all(map(_is_placeholder, members)):
+            result["x-enum-varnames"] = list(members)
+        return result
 
     def default_schema(self, schema: core_schema.WithDefaultSchema) -> JsonSchemaValue:
         result = super().default_schema(schema)

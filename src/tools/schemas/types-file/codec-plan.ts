@@ -2,7 +2,9 @@
  * Decides by the codec of a topic which types, imports and codec expression the generated file
  * gets.
  */
+
 import { readLayout } from "../../../codec/capnp/layout-reader.ts";
+import { namesKeyword } from "../../../codec/json-schema/enum-names.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import { declareAvro } from "./avro-types.ts";
 import { CapnpTypes } from "./capnp-types.ts";
@@ -170,8 +172,11 @@ function planOfBinary(
     target,
     "Nothing checks its values on arrival.",
   );
-  const hasUnits = value !== undefined && JSON.stringify(value).includes('"unit":"');
-  const constant = hasUnits ? target.declarations.names.take(`schemaOf${target.name}`) : undefined;
+  const text = JSON.stringify(value ?? {});
+  const hasMeaning = text.includes('"unit":"') || text.includes(`"${namesKeyword}":`);
+  const constant = hasMeaning
+    ? target.declarations.names.take(`schemaOf${target.name}`)
+    : undefined;
   const settings = [
     ...(hasBigints ? ['int64: "bigint"'] : []),
     ...(constant && lacksMembers ? ["stripUndeclared: false"] : []),
@@ -188,7 +193,7 @@ function planOfBinary(
   };
 }
 
-/** Declares a Standard Schema that accepts every value, so that a codec can compare its units. */
+/** Declares a Standard Schema that accepts every value, so that a codec can compare its units and enums. */
 function announcerOf(constant: string, schema: unknown): string {
   const head = "      input: (): object => (";
   return `const ${constant} = {

@@ -4,6 +4,7 @@
  * result.
  */
 
+import { namesKeyword } from "../../../codec/json-schema/enum-names.ts";
 import { type Hint, hasDefault, hints } from "../../../codec/json-schema/hints.ts";
 import { isObject } from "../../../util/checks/is-object.ts";
 import { jsonOf } from "./depth-limit.ts";
@@ -56,6 +57,7 @@ export interface Rules {
     readonly unit?: unknown;
     readonly default?: unknown;
     readonly problem?: true;
+    readonly [namesKeyword]?: unknown;
   };
   /** True for a check that plexo adds, which needs no correction. */
   readonly isOwn?: boolean;
@@ -80,7 +82,7 @@ const typeNames = new Set<unknown>("array boolean integer null number object str
 const annotations = new Set(
   (
     "$schema $id $anchor $comment $vocabulary id title description default deprecated examples example " +
-    "readOnly writeOnly unit problem discriminator"
+    `readOnly writeOnly unit problem discriminator ${namesKeyword}`
   ).split(" "),
 );
 /** zod, arktype and valibot never write these keywords. */
@@ -157,6 +159,7 @@ class Reader {
         ...("unit" in given && { unit: given["unit"] }),
         ...("default" in given && { default: given["default"] }),
         ...(given["problem"] === true && { problem: true }),
+        ...(namesKeyword in given && { [namesKeyword]: given[namesKeyword] }),
       },
       hints: hintsIn($comment),
     };
