@@ -251,3 +251,18 @@ test("only leaked states cause an incident", async () => {
     .toMatchObject([{ kind: "never-expires", topic: Temperature.name }]);
   expect(held).toHaveLength(120);
 });
+
+test.each(["state", "client"])("no value is fresh after the %s has closed", async (closed) => {
+  const { client, tanks } = await start();
+  expect(tanks.getSnapshot().fresh("A")?.celsius).toBe(10);
+  if (closed === "state") tanks.close();
+  else await client.close({ lingerMs: 0 });
+  for (const reader of [tanks, tanks.getSnapshot()]) {
+    expect(reader.fresh("A")).toBeUndefined();
+    expect(reader.entry("A")).toMatchObject({
+      value: { celsius: 10 },
+      isStale: true,
+      stale: { reason: "connection-lost" },
+    });
+  }
+});

@@ -95,6 +95,26 @@ test("no read of a state or a snapshot returns a stale value without its status"
   }
 });
 
+test.each([
+  ["a ready state", true, ({ doors }) => doors.close()],
+  ["a loading state", false, ({ doors }) => doors.close()],
+  ["the plexus of a ready state", true, ({ plexus }) => plexus.close()],
+  ["the plexus of a loading state", false, ({ plexus }) => plexus.close()],
+])("no value is fresh after %s has closed", async (_, isReady, close) => {
+  const plexus = quietPlexus();
+  await plexus.transmit(Door, { name: "front" });
+  const doors = plexus.state(Door);
+  if (isReady) await doors.ready;
+  expect(doors.getSnapshot().fresh("front")).toEqual({ name: "front" });
+  await close({ plexus, doors });
+  const snapshot = doors.getSnapshot();
+  expect([doors.fresh("front"), snapshot.fresh("front")]).toEqual([undefined, undefined]);
+  const stale = { value: { name: "front" }, isStale: true, stale: { reason: "connection-lost" } };
+  for (const entries of [[...doors.entries()], doors.all("front"), snapshot.entries])
+    expect(entries).toMatchObject([stale]);
+  expect(doors.getSnapshot()).toBe(snapshot);
+});
+
 test("listeners get the last change before a close", async () => {
   const { plexus, doors } = await readyDoors();
   let last;
