@@ -38,7 +38,7 @@ export interface ReactantSource extends Omit<FollowedState<Value>, "hasKeys" | "
   readonly recorder: DeliveryRecorder;
   /** The reactant gets no value of the state before it has resolved. */
   readonly start: Promise<void> | undefined;
-  /** The value that only a server has. It takes precedence. */
+  /** The durable value that only a server has. It takes precedence. */
   storedOf(key: string): ReplayedValue | undefined;
   impulseOf(value: Value): Impulse;
 }

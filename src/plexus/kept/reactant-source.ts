@@ -8,7 +8,7 @@ import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
 import type { Expiry } from "./expiry.ts";
 import type { ReactantSource } from "./kept-reactant.ts";
-import type { ServerValues } from "./server-values.ts";
+import type { ServerValue, ServerValues } from "./server-values.ts";
 
 type Value = ViewedValue<unknown>;
 
@@ -22,11 +22,13 @@ interface ReplicaParts {
 }
 
 /**
- * @param expiry Applies the `staleAfterMs` of the reactant's own neuron.
+ * @param ownNeuron That of the reactant.
+ * @param expiry Applies the `staleAfterMs` of that neuron.
  * @param ownId That of the plexus.
  */
 export function reactantSourceOf(
   replica: ReplicaParts,
+  ownNeuron: Neuron,
   expiry: Expiry,
   ownId: string,
 ): ReactantSource {
@@ -37,13 +39,22 @@ export function reactantSourceOf(
     // A handler acts on a value, so it must not get one that another server has deleted.
     start: checkingOwn,
     valuesOf: (key) => expiry.all(key),
-    storedOf: (key) => stored.byKey.get(key),
+    storedOf: (key) => {
+      const value = stored.byKey.get(key);
+      return value && isSettingInForce(ownNeuron, value) ? value : undefined;
+    },
     isUsable: (value) => !value.isStale,
     isOwn: ({ sender }) => sender === ownId,
     isDisputed: ({ key, sender }) =>
       sender !== undefined && view.conflicts?.isDisputed(key, sender) === true,
     impulseOf: (value) => impulseOf(neuron, value),
   };
+}
+
+/** Only a durable value outlives its sender, and only until its time limit. */
+function isSettingInForce(neuron: Neuron, { impulse, stale }: ServerValue): boolean {
+  const limitMs = neuron.staleAfterMs ?? impulse.staleAfterMs ?? Number.POSITIVE_INFINITY;
+  return neuron.isDurable && Date.now() - (stale?.sinceMs ?? 0) < limitMs;
 }
 
 function impulseOf(neuron: Neuron, viewed: Value): Impulse {

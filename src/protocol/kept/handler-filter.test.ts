@@ -174,7 +174,6 @@ test.each([true, false])("a restored value does not repeat, if hasKeys is %s", (
   const handler = follow({ hasKeys });
   const [sent, restored] = [valueOf("a", 0, 100), valueOf("a", 2, 100)];
   handler.admits(sent);
-  expect(handler.filter.admitsStored("A", restored)).toBe(false);
   expect(handler.catchUp(restored)).toEqual([]);
   expect(handler.catchUp(valueOf("a", 3, 101))).toHaveLength(1);
   expect(handler.admits(valueOf("a", 4, 101))).toBe(true);

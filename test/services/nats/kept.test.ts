@@ -187,19 +187,37 @@ describe("the last message in a stream", () => {
     await mode.ready;
     expect(mode.entry()).toMatchObject({ value: "night", isStale: true, isStored: true });
     const got = [];
-    panel.react(Mode, (value) => void got.push(value), { kept: true });
-    await expect.poll(() => got).toEqual(["night"]);
-    const stored = await new Promise((resolve) => {
-      panel.react(Mode, (_, { delivery }) => resolve(delivery), { kept: true });
-    });
-    expect(stored).toMatchObject({ sequence: 2, storedAt: expect.any(Date) });
+    await panel.react(Mode, (value) => void got.push(value), { kept: true }).ready;
     const { plexus: next } = await join(server, { stream });
     await next.transmit(Mode, "day");
     await expect
       .poll(() => mode.entry())
       .toMatchObject({ value: "day", isStale: false, isStored: false });
     expect(mode.all()).toHaveLength(1);
-    expect(got).toEqual(["night", "day"]);
+    expect(got).toEqual(["day"]);
+  });
+
+  test.each([
+    ["a reading", {}, {}, []],
+    ["a reading within its limit", { staleAfterMs: 3_600_000 }, {}, []],
+    ["a setting", { durable: true }, {}, ["night"]],
+    ["a setting within its limit", { durable: true, staleAfterMs: 3_600_000 }, {}, ["night"]],
+    ["a setting past its sender's limit", { durable: true, staleAfterMs: 1 }, {}, []],
+    ["a setting past the handler's limit", { durable: true }, { staleAfterMs: 1 }, []],
+  ])("reaches a handler only as a setting in force: %s", async (_, sent, own, expected) => {
+    const modeWith = (options) => new Neuron("Mode", home, jsonCodec(), { keep: true, ...options });
+    const server = await startServer({ jetstream: true });
+    const { plexus: hall } = await join(server, { stream });
+    await hall.transmit(modeWith(sent), "night");
+    await hall.close({ lingerMs: 30_000 });
+    const { plexus: panel } = await join(server, { stream });
+    const Read = modeWith({ durable: sent.durable, ...own });
+    const [got, mode] = [[], panel.state(Read)];
+    await panel.react(Read, (value) => void got.push(value), { kept: true }).ready;
+    await expect.poll(() => mode.entry()).toMatchObject({ value: "night", isStored: true });
+    const { plexus: next } = await join(server, { stream });
+    await next.transmit(modeWith({ durable: sent.durable }), "day");
+    await expect.poll(() => got).toEqual([...expected, "day"]);
   });
 
   test("does not if its sender has withdrawn it, and lives", async () => {
