@@ -7,8 +7,10 @@ import type { Reactant, ReactOptions } from "../core/reactant.ts";
 import type { Subscription } from "../core/subscription.ts";
 import type { MessageHeader } from "../protocol/client/frames.ts";
 import { payloadBytes } from "../protocol/client/lines.ts";
+import { changeOf } from "../protocol/kept/change-id.ts";
 import { checkCount } from "../util/checks/ranges.ts";
 import { Deque } from "../util/collections/deque.ts";
+import { evictOldest } from "../util/collections/evict-oldest.ts";
 import { TransportError } from "../util/errors.ts";
 import { isThenable } from "../util/waiting/thenable.ts";
 import type { Command, Connection } from "./connection.ts";
@@ -17,6 +19,8 @@ import { register } from "./register.ts";
 import { overheadBytes } from "./scheduler.ts";
 
 const queueBytesMaxDefault = 67_108_864;
+/** As many as a state has values. */
+const changesMax = 100_000;
 
 export function subscribe<T>(
   connection: Connection,
@@ -38,6 +42,8 @@ export function subscribe<T>(
   const { scheduler } = connection;
   const queue = new Deque<Message>();
   const running = new Set<Promise<void>>();
+  /** By author and key, the highest change that a handler with `kept` has got. */
+  const highest = new Map<string, number>();
   let queuedBytes = 0;
   /** How many of the newest messages have a task in the scheduler. Older ones wait for the handler. */
   let scheduledCount = 0;
@@ -45,7 +51,19 @@ export function subscribe<T>(
 
   const failed = (cause: unknown): void => connection.listenerFailed(cause, neuron);
 
+  /** Each connection begins with the fresh values, and one of them may be a command that has run. */
+  function isRepeat({ change, key = "" }: MessageHeader): boolean {
+    const named = kept && changeOf(change);
+    if (!named) return false;
+    const slot = `${named.author} ${key}`;
+    if (named.number <= (highest.get(slot) ?? -1)) return true;
+    highest.delete(slot);
+    evictOldest(highest.set(slot, named.number), changesMax);
+    return false;
+  }
+
   function deliver(message: Message): void {
+    if (isRepeat(message.header)) return;
     let value: T;
     try {
       value = decode(neuron, message.text, message.header.isBase64);

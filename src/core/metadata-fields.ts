@@ -4,6 +4,7 @@
  */
 
 import { encodeFields, type MessageFields, withSchemaField } from "../protocol/compact/fields.ts";
+import { changeOf } from "../protocol/kept/change-id.ts";
 import { IdOnlyFields, idFieldsOf } from "../protocol/schema-id.ts";
 import type { ArrivalMetadata, Impulse } from "./impulse.ts";
 import { traceContextOf } from "./trace-context.ts";
@@ -15,10 +16,20 @@ const dateMsMax = 8.64e15;
 export function fieldsOf(impulse: Impulse): Uint8Array | undefined {
   const { schemaId } = impulse;
   if (!impulse.hasMarks) return schemaId === undefined ? undefined : idFieldsOf(schemaId).encoded;
-  const { trace, sentAtMs, call, key, staleAfterMs, version, unknownFields } = impulse;
+  const { trace, sentAtMs, call, key, staleAfterMs, version, changeId, unknownFields } = impulse;
   return (
     impulse.encodedFields ??
-    encodeFields({ ...trace, sentAtMs, call, key, staleAfterMs, version, schemaId, unknownFields })
+    encodeFields({
+      ...trace,
+      sentAtMs,
+      call,
+      key,
+      staleAfterMs,
+      version,
+      changeId,
+      schemaId,
+      unknownFields,
+    })
   );
 }
 
@@ -47,6 +58,7 @@ export function metadataOf(fields: MessageFields): ArrivalMetadata {
     key,
     staleAfterMs,
     version,
+    changeId: changeOf(fields.changeId) && fields.changeId,
     schemaId: fields.schemaId,
     schemaRecord: fields.schemaRecord,
     unknownFields: fields.unknownFields,

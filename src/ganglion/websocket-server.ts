@@ -284,6 +284,8 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
     const schemaLength = metadata?.schemaRecord?.length;
     if (schemaLength !== undefined && !from.schemaBudget.take(systemClock.nowMs(), schemaLength))
       metadata = { ...metadata, schemaRecord: undefined };
+    // Handlers would skip the values of the client that it names.
+    if (from.ids && metadata?.changeId) metadata = { ...metadata, changeId: undefined };
     if (metadata?.call !== undefined) metadata = { ...metadata, call: roleOnly(metadata.call) };
     const synapse = this.synapseForArrival(topic);
     if (typeof synapse === "string") return this.arrived(topic, payload, label, metadata);

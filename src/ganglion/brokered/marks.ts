@@ -2,6 +2,7 @@
 import type { ArrivalMetadata, Impulse } from "../../core/impulse.ts";
 import { arrivedLabel, type Label } from "../../core/impulse-id.ts";
 import { traceContextOf } from "../../core/trace-context.ts";
+import { changeOf } from "../../protocol/kept/change-id.ts";
 import {
   idFromText,
   idHeaderName,
@@ -16,7 +17,15 @@ import { sentAtFrom, sentAtHeaderName, sentAtText } from "./sent-at-header.ts";
 /** Optional headers. A message with nothing but a schema id has an `IdOnlyFields`. */
 export type Marks = Pick<
   ArrivalMetadata,
-  "trace" | "sentAtMs" | "call" | "key" | "staleAfterMs" | "version" | "schemaId" | "schemaRecord"
+  | "trace"
+  | "sentAtMs"
+  | "call"
+  | "key"
+  | "staleAfterMs"
+  | "version"
+  | "changeId"
+  | "schemaId"
+  | "schemaRecord"
 > & {
   /** See `clientHeaderName`. */
   readonly client?: string | undefined;
@@ -73,6 +82,7 @@ export function headersOf(marks: Marks): [string, string][] {
   if (key !== undefined) headers.push([keyHeaderName, keyText(key)]);
   if (staleAfterMs !== undefined) headers.push([staleAfterHeaderName, `${staleAfterMs}`]);
   if (version !== undefined) headers.push([versionHeaderName, `${version}`]);
+  if (marks.changeId !== undefined) headers.push([changeHeaderName, marks.changeId]);
   if (schemaId !== undefined) headers.push([schemaHeaderName, schemaId]);
   if (marks.schemaRecord !== undefined) headers.push([schemaRecordHeaderName, marks.schemaRecord]);
   if (client !== undefined) headers.push([clientHeaderName, client]);
@@ -134,6 +144,8 @@ export function readArrival(
   const key = keyFrom(firstOf(own[keyHeaderName]));
   const staleAfterMs = integerFrom(firstOf(own[staleAfterHeaderName]));
   const version = integerFrom(firstOf(own[versionHeaderName]));
+  const changeText = firstOf(own[changeHeaderName]);
+  const changeId = changeOf(changeText) && changeText;
   const schemaText = firstOf(own[schemaHeaderName]);
   const onlyId = isSchemaId(schemaText) ? idFieldsOf(schemaText) : undefined;
   const schemaId = onlyId?.schemaId;
@@ -147,7 +159,18 @@ export function readArrival(
     label: text === "" ? undefined : arrivedLabel(idFromText(text)),
     notes: isPlain
       ? onlyId
-      : { trace, sentAtMs, call, key, staleAfterMs, version, schemaId, schemaRecord, isRequest },
+      : {
+          trace,
+          sentAtMs,
+          call,
+          key,
+          staleAfterMs,
+          version,
+          changeId,
+          schemaId,
+          schemaRecord,
+          isRequest,
+        },
   };
 }
 
@@ -199,6 +222,7 @@ function callFrom(text: string | undefined): Uint8Array | undefined {
 const keyHeaderName = "Plexo-Key";
 const staleAfterHeaderName = "Plexo-Stale-After-Ms";
 const versionHeaderName = "Plexo-Version";
+const changeHeaderName = "Plexo-Change";
 
 /** The id, the topic hash, and all that `headersOf` writes. */
 export const headerNames: readonly string[] = [
@@ -212,6 +236,7 @@ export const headerNames: readonly string[] = [
   keyHeaderName,
   staleAfterHeaderName,
   versionHeaderName,
+  changeHeaderName,
   schemaHeaderName,
   schemaRecordHeaderName,
   clientHeaderName,

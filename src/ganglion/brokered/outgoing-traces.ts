@@ -54,7 +54,8 @@ export class OutgoingTraces {
     if (own === undefined && !impulse.hasMarks) {
       return schemaId === undefined ? undefined : idFieldsOf(schemaId);
     }
-    const { sentAtMs, call, key, staleAfterMs, version } = impulse;
-    return { trace: own ?? impulse.trace, sentAtMs, call, key, staleAfterMs, version, schemaId };
+    const { sentAtMs, call, key, staleAfterMs, version, changeId } = impulse;
+    const trace = own ?? impulse.trace;
+    return { trace, sentAtMs, call, key, staleAfterMs, version, changeId, schemaId };
   }
 }

@@ -158,8 +158,9 @@ export class ControlGuard {
       }
       if (snapshot.topic === networkTopic) return this.#incomingDescription(value);
       if (ids === undefined || value.fields.length === 0) return value;
-      const fields = { ...decodeFields(value.fields), durableId: undefined, isStored: undefined };
-      return { ...value, fields: encodeFields(fields) };
+      const fields = decodeFields(value.fields);
+      const claims = { durableId: undefined, changeId: undefined, isStored: undefined };
+      return { ...value, fields: encodeFields({ ...fields, ...claims }) };
     };
     return { ...snapshot, values: snapshot.values.flatMap(permit) };
   }

@@ -190,7 +190,8 @@ export class KeptReactant<T = unknown> {
   }
 }
 
-export function messageIdOf({ label, version }: Pick<Impulse, "label" | "version">): KeptMessageId {
+export function messageIdOf({ label, version, changeId }: Impulse): KeptMessageId {
   if (label === undefined || isAnonymous(label)) return { sender: undefined, sequence: 0 };
-  return { sender: textOfOrigin(label), sequence: label.sequence, version };
+  const details = changeId === undefined ? undefined : { changeId };
+  return { sender: textOfOrigin(label), sequence: label.sequence, version, details };
 }

@@ -183,3 +183,36 @@ test("the values that a broker replays are new, although they share a version", 
   const handler = follow();
   for (const sequence of [0, 1]) expect(handler.catchUp(valueOf("a", sequence, 2))).toHaveLength(1);
 });
+
+function changeOf(number, sender, sequence, version) {
+  return valueOf(sender, sequence, version, { details: { changeId: `page.${number}` } });
+}
+
+test.each([true, false])(
+  "a client's value runs once at any server, if hasKeys is %s",
+  (hasKeys) => {
+    const { admits, catchUp } = follow({ hasKeys });
+    const sent = [changeOf(1, "a", 0, 100), changeOf(2, "a", 1, 101)];
+    expect(sent.filter(admits)).toEqual(sent);
+    // The clock of the next server is ahead. The client restores one value, and repeats the other.
+    expect(catchUp(sent[1], changeOf(1, "b", 0, 9e6))).toEqual([]);
+    const repeated = changeOf(2, "b", 1, 9e6 + 1);
+    expect([admits(repeated), catchUp(sent[1], repeated)]).toEqual([false, []]);
+    const missed = changeOf(3, "c", 0, 200);
+    expect(catchUp(missed)).toEqual([missed]);
+  },
+);
+
+test("a client's restored value corrects a delayed older message", () => {
+  const { admits, catchUp } = follow();
+  const [delayed, restored] = [valueOf("other", 0, 50), changeOf(1, "b", 0, 100)];
+  admits(changeOf(1, "a", 0, 100));
+  admits(delayed);
+  expect(catchUp(delayed, restored)).toEqual([restored]);
+});
+
+test("a message that has lost its change id on the way is not repeated from the state", () => {
+  const { admits, catchUp } = follow();
+  admits(valueOf("a", 0, 100));
+  expect(catchUp(changeOf(1, "a", 0, 100))).toEqual([]);
+});

@@ -43,6 +43,8 @@ export interface ValueDetails {
   readonly staleAfterMs?: number | undefined;
   /** The id of the original message, if a restarted sender has restored the value. */
   readonly durableId?: string | undefined;
+  /** Set if a client has published it; see `change-id.ts`. */
+  readonly changeId?: string | undefined;
   /** True if a broker has replayed the value to its sender. */
   readonly isStored?: boolean | undefined;
   /** True if it outlives its sender. Of such values, only the last one of a key can be fresh. */
@@ -192,7 +194,7 @@ export class ValueMaker {
 
   #sharedDetailsOf(details: ArrivalDetails): ValueDetails {
     const { sentAtMs, storedAtMs, recordedAgeMs, age, staleAfterMs, durableId } = details;
-    const { isStored, isOmitted, schemaId, otherSchema } = details;
+    const { changeId, isStored, isOmitted, schemaId, otherSchema } = details;
     const last = this.#lastDetails;
     const isSame =
       sentAtMs === last.sentAtMs &&
@@ -201,6 +203,7 @@ export class ValueMaker {
       age === last.age &&
       staleAfterMs === last.staleAfterMs &&
       durableId === last.durableId &&
+      changeId === last.changeId &&
       isStored === last.isStored &&
       details.isDurable === last.isDurable &&
       isOmitted === last.isOmitted &&
@@ -214,6 +217,7 @@ export class ValueMaker {
       age,
       staleAfterMs,
       durableId,
+      changeId,
       isStored,
       isDurable: details.isDurable,
       isOmitted,

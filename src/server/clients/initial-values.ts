@@ -1,7 +1,7 @@
 /** Sends the kept values with which a subscription with `kept` begins, if its type is not durable. */
 import type { SourceEntry } from "../../core/state.ts";
 import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
-import type { MessageFeed, Subscriber } from "./message-feed.ts";
+import { changeNameOf, type MessageFeed, type Subscriber } from "./message-feed.ts";
 import type { Judged, StateFeed } from "./state-feed.ts";
 
 /** An entry that comes from a bucket has no doubts. */
@@ -17,6 +17,7 @@ export function sendInitialValues(
   feed: MessageFeed,
   subscriber: Subscriber,
 ): (() => void) | undefined {
+  feed.namesChanges = true;
   const awaited = new Set<string>();
   for (const key of state.keysAmong(subscriber.keys)) {
     for (const value of state.freshOf(key)) sendKept(value, feed, subscriber);
@@ -36,7 +37,9 @@ export function sendInitialValues(
 export function sendKept(value: Judged, feed: MessageFeed, subscriber: Subscriber): void {
   const { entry, payload, incident } = value;
   const { key, sender, details } = entry;
-  const members = { sender, key: key || undefined, sentAtMs: details?.sentAtMs };
+  // "as": only the values of senders can be fresh.
+  const change = feed.namesChanges ? changeNameOf(entry as ViewedValue<Uint8Array>) : undefined;
+  const members = { sender, key: key || undefined, sentAtMs: details?.sentAtMs, change };
   subscriber.output.report(incident);
   if (payload !== undefined) subscriber.offer(feed.tailOf(payload, members));
   else if (incident === undefined) subscriber.miss();

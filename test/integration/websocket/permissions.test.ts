@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { originOfText } from "../../../src/core/impulse-id.ts";
 import { Question } from "../../../src/core/question.ts";
 import type { Permissions } from "../../../src/ganglion/websocket-server.ts";
+import { encodeFields } from "../../../src/protocol/compact/fields.ts";
 import { encodeKeptMessage } from "../../../src/protocol/kept/control-codec.ts";
 import { networkTopic } from "../../../src/protocol/kept/network-topic.ts";
 import { answersTopic } from "../../../src/protocol/requests/control-priority.ts";
@@ -301,3 +302,17 @@ test.each([false, true])(
     expect(raw.received()).not.toMatch(/Secret|rice|water|brewery\.Note/);
   },
 );
+
+test("a client cannot make a handler skip the kept values of another client", async () => {
+  const server = await serveUsers({ eve: everything });
+  const [levels, state] = [[], server.plexus.state(Level)];
+  await server.plexus.react(Level, (level) => void levels.push(level), { kept: true }).ready;
+  const raw = await rawClient(server, { token: "eve" });
+  const fields = encodeFields({ changeId: "ann.7" });
+  for (const sequence of [0, 1]) {
+    const label = { ...originOfText("1111111122222222"), sequence, hops: 0 };
+    raw.session.send({ topic: Level.name, label, fields, payload: utf8(`${sequence}`) });
+  }
+  await raw.sync();
+  await until(() => expect([levels, state.entry()?.value]).toEqual([[0, 1], 1]));
+});
