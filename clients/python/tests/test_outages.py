@@ -45,6 +45,25 @@ async def test_a_lost_confirmation_and_a_restore_double_nothing(client, remote, 
     assert got == [A, B]
 
 
+async def test_a_value_is_not_fresh_before_the_queue_has_arrived(client, remote, link, types):
+    state = client.state(types.heat)
+    await remote.transmit(types.heat, A)
+    await remote.flush()
+    await until(lambda: state.fresh("A"))
+    link.cut()
+    await until(lambda: state.entry("A").stale and not remote.is_connected)
+    seen = []
+    await client.react(types.count, lambda _: seen.append(state.entries())).ready()
+    await remote.transmit(types.heat, B)
+    for count in range(3_000):
+        await remote.transmit(types.count, count)
+    await remote.withdraw(types.heat, "A")
+    link.is_up = True
+    await until(lambda: len(seen) == 3_000 and state.fresh("B"))
+    assert list(state.entries()) == ["B"]
+    assert [entries for entries in seen if "A" in entries and not entries["A"].is_stale] == []
+
+
 async def test_a_reader_is_stale_and_then_catches_up(client, remote, link, types):
     got = []
     subscription = remote.react(types.count, got.append)

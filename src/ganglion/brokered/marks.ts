@@ -142,7 +142,8 @@ export function readArrival(
   const call = callFrom(firstOf(own[callHeaderName]));
   // An empty header is the empty key.
   const key = keyFrom(firstOf(own[keyHeaderName]));
-  const staleAfterMs = integerFrom(firstOf(own[staleAfterHeaderName]));
+  const limitText = firstOf(own[staleAfterHeaderName]);
+  const staleAfterMs = limitText === "0" ? 0 : integerFrom(limitText);
   const version = integerFrom(firstOf(own[versionHeaderName]));
   const changeText = firstOf(own[changeHeaderName]);
   const changeId = changeOf(changeText) && changeText;

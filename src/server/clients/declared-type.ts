@@ -50,4 +50,6 @@ function schemaIn({ notation, text, typeName, descriptorSet }: DeclaredSchema): 
 
 export interface Value extends RelayedValue {
   readonly type: DeclaredType;
+  /** True for a kept value from the client's backlog, which may have a later change of its key. */
+  readonly isDelayed?: boolean;
 }

@@ -32,7 +32,7 @@ describe.each([
       return here.ganglion.transduce(Impulse.ofBytes(Text, bytes, undefined, label, marks));
     };
     const keys = ["tank 1", "", " ü\r\nPlexo-Id: %", "€".repeat(256)];
-    const sent = [...keys.map((key) => ({ key })), { staleAfterMs: 5_000 }];
+    const sent = [...keys.map((key) => ({ key })), { staleAfterMs: 5_000 }, { staleAfterMs: 0 }];
     for (const marks of sent) await send(marks);
     // The send time takes 41 bytes, and keeps its place.
     await send({ key: "a", staleAfterMs: 1, sentAtMs: 7 }, 4096 - idByteCount - 41);
