@@ -69,7 +69,8 @@ async def test_a_reader_is_stale_and_then_catches_up(client, remote, link, types
     subscription = remote.react(types.count, got.append)
     state = remote.state(types.heat)
     await client.transmit(types.heat, A)
-    await until(lambda: state.fresh("A"))
+    # A server that has just started completes its snapshot later.
+    await until(lambda: state.fresh("A") and state.is_complete)
     link.cut()
     assert await until(lambda: state.entry("A").stale) == "connection-lost"
     await client.withdraw(types.heat, "A")
@@ -112,6 +113,18 @@ async def test_an_incomplete_snapshot_leaves_only_the_unknown_keys(client, remot
     # The tokens of plexo serve cannot be limited to keys.
     state._source._receive({"op": "ready", "isComplete": False, "unknownKeys": ["B"]}, b"")
     assert list(state.entries()) == ["B"]
+
+
+async def test_a_later_ready_removes_the_keys_that_were_unknown(client, remote, link, types):
+    state = remote.state(types.heat)
+    await client.transmit(types.heat, A)
+    await until(lambda: state.fresh("A"))
+    link.cut()
+    await until(lambda: state.entry("A").stale)
+    state._source._receive({"op": "ready", "isComplete": False, "unknownKeys": ["A"]}, b"")
+    assert list(state.entries()) == ["A"]
+    state._source._receive({"op": "ready", "isComplete": False, "unknownKeys": []}, b"")
+    assert state.entries() == {}
 
 
 async def test_a_new_server_gets_the_kept_values(remote, link, types, tmp_path):

@@ -40,8 +40,6 @@ export interface ServerValuesOwner {
   removed(key: string): void;
   /** `unreadCount` may have fallen. */
   caughtUp(): void;
-  /** See `StoreWatcher.withdrawn`. */
-  withdrawn?(key: string): void;
   failed(key: string, cause: unknown): void;
   /** A value cannot be decoded, or there is no room for it. */
   unusable(key: string, impulse: Impulse): void;
@@ -136,10 +134,7 @@ export class ServerValues {
           this.#stored(key, impulse, storedAt, isNewer);
         });
       },
-      withdrawn: (key, _at, marker) => {
-        this.#owner.withdrawn?.(key);
-        this.outdated.deleted(key, marker);
-      },
+      withdrawn: (key, _at, marker) => this.outdated.deleted(key, marker),
       overridden: (key, entry) => this.outdated.note(key, entry),
       markerAdded: (key, marker) => this.markers.add(key, marker),
       deleted: (key, isWithdrawal) => {

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { keyInField, Neuron, type NeuronOptions } from "../../core/neuron.ts";
 import { identityOf } from "../../core/schema-identity.ts";
 import { type SourceEntry, State, type StateReadiness } from "../../core/state.ts";
+import { gangliaOf } from "../../plexus/kept/server-stores.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { SubscribingPlexus } from "../../plexus/subscribing-plexus.ts";
 import { computedKeys } from "../../protocol/client/frames.ts";
@@ -21,8 +22,9 @@ type ContestListener = (topic: string, sender: string) => void;
 
 /** A reader with another `keep` gets another replica, so that its mistake affects no other reader. */
 const keepsMax = 8;
-/** The first is after a WebSocket server has stopped waiting for its earlier clients. */
-const resyncDelaysMs = [6_500, 60_000];
+/** By then, programs have reconnected, and a WebSocket server has stopped waiting for its earlier clients. */
+const resyncDelayMsMin = 6_500;
+const resyncDelayMsMax = 60_000;
 
 const tables = new WeakMap<Plexus, Replicas>();
 
@@ -165,6 +167,10 @@ export class Replica {
   isPinned = false;
   /** Replaces the readiness of its states, once a later sync has found them complete. */
   lateReadiness: StateReadiness | undefined;
+  /** True once a later sync has found all that it can, even if a broker cannot list its peers. */
+  isCaughtUp = false;
+  /** Each is called once, when `isCaughtUp` is set. */
+  readonly catchUpListeners: Set<() => void> = new Set();
   readonly #holder: Plexus;
   readonly #raw: Neuron<Uint8Array>;
   /** Not marked as raw, because the limit of a raw state cannot override a sender's. */
@@ -257,14 +263,36 @@ export class Replica {
 
   async #resyncUntilComplete(): Promise<void> {
     if ((await this.#state?.ready)?.isComplete) return;
-    for (const delayMs of resyncDelaysMs) {
-      await sleep(delayMs, undefined, { ref: false });
-      if (this.#state === undefined) return;
-      const readiness = await this.#holder.internals.control.services?.kept.resync(this.#raw.name);
-      if (readiness?.isComplete) {
-        this.lateReadiness = readiness;
-        return;
-      }
-    }
+    let delayMs = resyncDelayMsMin;
+    do {
+      const wasConnected = this.#isConnected;
+      const readiness = await this.#resyncAfter(delayMs);
+      if (readiness === undefined) return;
+      const couldReachAll = wasConnected && this.#isConnected;
+      if (readiness.isComplete || (couldReachAll && readiness.missingCount === 0)) this.#catchUp();
+      else if (couldReachAll) delayMs = Math.min(2 * delayMs, resyncDelayMsMax);
+    } while (!this.isCaughtUp);
+    if (this.lateReadiness === undefined) await this.#resyncAfter(resyncDelayMsMax);
+  }
+
+  /** @returns Undefined if it has closed. */
+  async #resyncAfter(delayMs: number): Promise<StateReadiness | undefined> {
+    await sleep(delayMs, undefined, { ref: false });
+    if (this.#state === undefined) return undefined;
+    const readiness = await this.#holder.internals.control.services?.kept.resync(this.#raw.name);
+    if (readiness?.isComplete) this.lateReadiness = readiness;
+    return readiness;
+  }
+
+  /** False while the server cannot reach one of its brokers. */
+  get #isConnected(): boolean {
+    const ganglia = gangliaOf(this.#holder.internals.host, this.#raw.name);
+    return !ganglia.some(({ control }) => control?.isDisconnected);
+  }
+
+  #catchUp(): void {
+    this.isCaughtUp = true;
+    for (const listener of this.catchUpListeners) listener();
+    this.catchUpListeners.clear();
   }
 }
