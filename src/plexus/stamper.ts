@@ -35,8 +35,9 @@ export class Stamper {
     const { traceContext, timestamps } = this.options;
     impulse.mark({
       trace: traceContext && currentTrace(traceContext, this.#failed),
-      // A server passes on the key and the time that its writer has given.
+      // A server passes on the key, the age limit and the time that its writer has given.
       key: impulse.key,
+      staleAfterMs: impulse.staleAfterMs,
       sentAtMs: impulse.sentAtMs ?? (timestamps ? Date.now() : undefined),
       call,
     });

@@ -18,7 +18,7 @@ import { Entity, Reading } from "./types.ts";
 export interface EntityHost {
   readonly host: DeviceHost;
   readonly topics: Topics;
-  /** The silence limit; infinite if there is none. */
+  /** The silence limit; infinite if the user has set none. */
   readonly staleAfterMs: number;
   /** Set at the first `ClosedError`, which spares the other entities theirs. */
   isPlexusClosed: boolean;
@@ -112,10 +112,15 @@ export class TrackedEntity {
   get #silentMs(): number {
     const { host, staleAfterMs: ownMs } = this.#owner;
     const staleAfterMs = Math.min(ownMs, host.others?.staleAfterMs ?? ownMs);
-    return silentMsOf(
-      { isMeasurement: this.#isMeasurement, heardMs: this.#heardMs, measuredMs: this.#measuredMs },
-      staleAfterMs,
-    );
+    // An unknown value claims nothing that could be outdated.
+    if (staleAfterMs === Infinity && this.#value === null) return Infinity;
+    const reports = {
+      isMeasurement: this.#isMeasurement,
+      heardMs: this.#heardMs,
+      measuredMs: this.#measuredMs,
+      periodMs: this.#definition.expireAfterMs,
+    };
+    return silentMsOf(reports, staleAfterMs);
   }
 
   /** A live measurement shows that the whole device works. */

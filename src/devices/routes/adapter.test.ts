@@ -314,6 +314,27 @@ describe("commands", () => {
 });
 
 test.each([
+  ["a number", 4, {}, {}, true],
+  ["a nested number", { probes: [4] }, {}, {}, true],
+  ["a contact", true, {}, {}, false],
+  ["a text", "open", {}, {}, false],
+  ["a route's longer limit", 4, {}, { staleAfterMs: 86_400_000 }, false],
+  ["a route without a limit", 4, {}, { staleAfterMs: Infinity }, false],
+  ["a type's longer limit", 4, { staleAfterMs: 86_400_000 }, {}, false],
+])("two silent hours with %s", async (_, value, ofType, ofRoute, isStale) => {
+  const schema = z.object({ id: z.string(), value: z.unknown() });
+  const Report = new Neuron("Report", brewery, jsonCodec(schema), { keep: "id", ...ofType });
+  const { send, clock, kept } = startRoutes([
+    routeIn("r/{id}", Report, { field: "value", ...ofRoute }),
+  ]);
+  send("r/a", value);
+  clock.advance(2 * 3_600_000 - 1);
+  expect(await kept(Report, ({ id }) => id)).toEqual({ a: "a" });
+  clock.advance(1);
+  expect(await kept(Report, ({ id }) => id)).toEqual({ a: isStale ? { stale: "a" } : "a" });
+});
+
+test.each([
   [() => routeIn("a", "Temperature"), /give a Neuron/],
   [() => routeIn("a", Temperature, null), /give an object/],
   [() => routeIn("a", Temperature, { feild: "celsius" }), /did you mean field/],

@@ -26,7 +26,10 @@ export interface RouteInOptions<T, Gather extends string = string> {
   readonly quietMs?: number | undefined;
   /** A key becomes stale when its device goes offline. */
   readonly presence?: RoutePresence | undefined;
-  /** A key becomes stale when it has not been updated for this long. Default: never. */
+  /**
+   * A key becomes stale when it has not been updated for this long; `Infinity` sets no limit.
+   * Default: two hours for a value with a number, unless its type is durable or has `staleAfterMs`.
+   */
   readonly staleAfterMs?: number | ((value: T) => number) | undefined;
   /** The route adds no key while all routes of the ganglion hold this many. Default: 5,000. */
   readonly keysMax?: number | undefined;
@@ -260,9 +263,7 @@ function checkRouteOptions(options: AnyOptions, template: TopicTemplate, neuron:
   if (gather === undefined && quietMs !== undefined) {
     throw new UsageError("the option quietMs of routeIn applies to bursts; add gather");
   }
-  if (typeof staleAfterMs === "number") {
-    checkRange("staleAfterMs", staleAfterMs, 1, Number.MAX_SAFE_INTEGER);
-  }
+  if (typeof staleAfterMs === "number") checkCount("staleAfterMs", staleAfterMs);
   if (!neuron.isKept && (presence ?? staleAfterMs) !== undefined) {
     const option = presence === undefined ? "staleAfterMs" : "presence";
     const text = `the option ${option} of routeIn applies to kept values; add keep to ${neuron.name}`;

@@ -23,7 +23,10 @@ export interface HttpGatewayOptions
   readonly publishTokens?: Readonly<Record<string, string | readonly string[]>> | undefined;
   /** The topics that a `GET` with a query may publish. It needs a token for only that topic. */
   readonly publishByGet?: readonly string[] | undefined;
-  /** A posted kept value that is not durable is stale at this age at the latest. Default: the type's `staleAfterMs`. */
+  /**
+   * A posted kept value that is not durable is stale at this age at the latest.
+   * Default: the type's `staleAfterMs`, or else two hours for a value that has a number.
+   */
   readonly staleAfterMs?: number | undefined;
   /** The largest body of a request. Default: 1 MiB. */
   readonly messageBytesMax?: number | undefined;

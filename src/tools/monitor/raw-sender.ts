@@ -181,18 +181,18 @@ export function checkSentKey(
   }
 }
 
-/** Like `transmitRaw`, but the message carries its key. */
+/** Like `transmitRaw`, but the message carries its key and its age limit. */
 function transmitKept(
   plexus: Plexus,
   neuron: Neuron,
   payload: Uint8Array,
-  { key, schema }: SendOptions,
+  { key, schema, kept }: SendOptions,
 ): Wait {
   const { host } = plexus.internals;
   const synapse = host.synapseOf(neuron);
   const impulse = Impulse.ofBytes(synapse.neuron ?? synapse.topic, payload);
   if (schema !== undefined) synapse.markSchema(impulse, schema);
-  if (key !== undefined) impulse.mark({ key });
+  impulse.mark({ key, staleAfterMs: kept?.staleAfterMs });
   return host.transmit(synapse, impulse);
 }
 

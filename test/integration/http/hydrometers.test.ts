@@ -1,9 +1,12 @@
 /** The requests of GravityMon and of the Tilt app, with the types of docs/http.md. */
 import { Neuron } from "plexo";
+import { serveHttp } from "plexo/http";
 import { jsonCodec } from "plexo/json";
-import { expect, test } from "vitest";
+import { fileStore } from "plexo/store";
+import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
-import { brewery, openSite } from "./site.ts";
+import { makeFolder } from "../../support/console/running-serve.ts";
+import { brewery, clientOf, openSite, plexusOf } from "./site.ts";
 
 const gravity = z.object({
   name: z.string(),
@@ -64,4 +67,38 @@ test("the Tilt app posts a form", async () => {
   await expect
     .poll(() => state.entry("PINK")?.value)
     .toEqual({ Color: "PINK", SG: 1.01, Temp: 65 });
+});
+
+test.each([
+  ["a reading", 1.046, {}, "", 2 * 3_600_000],
+  ["a contact", true, {}, "", undefined],
+  ["a setting", 12, { durable: true }, "", undefined],
+  ["a type with a longer limit", 1.046, { staleAfterMs: 86_400_000 }, "", 86_400_000],
+  ["a gateway with a longer limit", 1.046, {}, "&staleAfter=12h", 12 * 3_600_000],
+])("a post has the right age limit: %s", async (_, value, options, query, limitMs) => {
+  const schema = z.object({ id: z.int(), value: z.union([z.number(), z.boolean()]) });
+  const Report = new Neuron("Report", brewery, jsonCodec(schema), { keep: "id", ...options });
+  const program = plexusOf("gateway", [], {
+    store: fileStore(makeFolder()("store")),
+    timestamps: true,
+  });
+  const server = await serveHttp(program, `http://127.0.0.1:0?bind${query}`, { types: [Report] });
+  onTestFinished(() => server.close());
+  const { call } = clientOf(server.url);
+  const limitsMs = [];
+  await program.react(Report, (_value, impulse) => void limitsMs.push(impulse.staleAfterMs)).ready;
+  await call(`/topics/${Report.name}`, { body: { id: 7, value } });
+  await expect.poll(() => limitsMs).toEqual([limitMs]);
+});
+
+test("a posted reading has the default limit in other programs, and a later contact has none", async () => {
+  const schema = z.object({ name: z.string(), value: z.union([z.number(), z.boolean()]) });
+  const Report = new Neuron("Report", brewery, jsonCodec(schema), { keep: "name" });
+  const { program, call, untilListed } = await openSite();
+  const limitsMs = [];
+  await program.react(Report, (_value, impulse) => void limitsMs.push(impulse.staleAfterMs)).ready;
+  await untilListed(Report.name);
+  for (const value of [1.046, true, 1.045])
+    await call(`/topics/${Report.name}`, { body: { name: "a", value } });
+  await expect.poll(() => limitsMs).toEqual([2 * 3_600_000, undefined, 2 * 3_600_000]);
 });

@@ -1,6 +1,6 @@
 /** Devices on MQTT: thermometers with the tanks' true temperatures, and the relay of a chiller. */
 import { connect } from "mqtt";
-import { type History, readingItem } from "./history.ts";
+import { type History, readingItem, readingLimitMs } from "./history.ts";
 
 export const thermometers = ["thermometer-a", "thermometer-b"];
 
@@ -12,7 +12,11 @@ export function startDevices(url: string, history: History) {
   const client = connect(url, { queueQoSZero: false, reconnectPeriod: 500 }).on("error", () => {});
   client.on("connect", () => {
     for (const device of thermometers) {
-      const config = JSON.stringify({ state_topic: device, unit_of_measurement: "°C" });
+      const config = JSON.stringify({
+        state_topic: device,
+        unit_of_measurement: "°C",
+        expire_after: readingLimitMs / 1_000,
+      });
       client.publish(`homeassistant/sensor/${device}/config`, config, { retain: true });
     }
     const config = JSON.stringify({ command_topic: "chiller", state_topic: "chiller/state" });

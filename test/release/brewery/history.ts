@@ -49,7 +49,7 @@ export function typeOfTopic(topic: string): string {
   return topic.split(".")[2];
 }
 
-/** The age at which the adapter and the panels let a reading expire. */
+/** The period that the thermometers declare, and the `staleAfterMs` of the panels' readings. */
 export const readingLimitMs = 3_000;
 
 /** The rest time of the chiller. */

@@ -12,7 +12,7 @@ import { installPreviousRelease } from "../../support/previous-release.ts";
 import { setUpMosquitto } from "../../support/set-up/mosquitto.ts";
 import { setUpNatsServer } from "../../support/set-up/nats-server.ts";
 import { startDevices } from "./devices.ts";
-import { History, nowMs, readingLimitMs, type Trouble } from "./history.ts";
+import { History, nowMs, type Trouble } from "./history.ts";
 import { type Place, places, valueMaxOf } from "./places.ts";
 import { Program } from "./program.ts";
 
@@ -123,7 +123,7 @@ export async function start(place: string, random: Random, version?: string, del
   const urls = {
     cellar,
     office,
-    devices: `${deviceBroker.url}?discover&staleAfter=${readingLimitMs}ms&waitForServer`,
+    devices: `${deviceBroker.url}?discover&waitForServer`,
   };
   version ??= programs.get(place)?.run.version ?? versions?.[0] ?? "";
   const needs = [wirings.get(network)?.needs ?? [], server ?? []].flat();

@@ -1,6 +1,6 @@
 /** What discovery makes of the retained states that a real mosquitto replays after a reconnect. */
 import { expect, test } from "vitest";
-import { Flag, Reading } from "../../../src/ganglion/mqtt.ts";
+import { Flag, Reading, Text } from "../../../src/ganglion/mqtt.ts";
 import { contentsOf } from "../../support/routed.ts";
 import { expectSoon, stale, startHouse } from "./house.ts";
 import { joinByRelay } from "./outage.ts";
@@ -11,19 +11,15 @@ test("known replays replace no value and restart no deadline, and changed ones a
   const sensors = { newer: {}, expired: { exp_aft: 1 }, both: { exp_aft: 1 }, changed: {} };
   for (const [name, more] of Object.entries(sensors)) {
     await retain(name, "5");
-    await announce(`sensor/${name}`, {
-      stat_t: name,
-      unit_of_meas: "W",
-      avty_t: "status",
-      ...more,
-    });
+    // Without a unit, it is no measurement, so its retained state can be fresh.
+    await announce(`sensor/${name}`, { stat_t: name, avty_t: "status", ...more });
   }
   await retain("motion", "ON");
   await announce("binary_sensor/motion", { stat_t: "motion", off_dly: 1, avty_t: "status" });
   const { plexus, outage } = await joinByRelay(broker, { discover: true });
-  const [readings, flags] = [plexus.state(Reading), plexus.state(Flag)];
+  const [texts, flags] = [plexus.state(Text), plexus.state(Flag)];
   const values = () => ({
-    ...contentsOf(readings, ({ value }) => value),
+    ...contentsOf(texts, ({ value }) => Number(value)),
     ...contentsOf(flags, ({ value }) => value),
   });
   await expectSoon(values).toMatchObject({ "sensor/newer": 5 });

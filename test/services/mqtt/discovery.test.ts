@@ -84,19 +84,25 @@ test.each([">", Reading.name])(
   },
 );
 
-test("a retained value is no message, and is stale unless its device is online", async () => {
+test("a retained value is no message, and is stale unless it is a state of an online device", async () => {
   const { broker, announce, retain, send } = await startHouse();
   await announce("sensor/bare", meter());
   await announce("sensor/known", meter({ avty_t: "status" }));
+  const setPoint = meter({ cmd_t: "meter/set" });
+  await announce("number/bare", setPoint);
+  await announce("number/known", { ...setPoint, avty_t: "status" });
   await retain("meter", "1");
   await retain("status", "online");
   const { plexus, values } = await discover(broker);
   // The states are ready, so the retained messages have been read.
-  expect(values()).toEqual({ "sensor/bare": stale(1), "sensor/known": 1 });
+  const sensors = { "sensor/bare": stale(1), "sensor/known": stale(1) };
+  expect(values()).toEqual({ ...sensors, "number/bare": stale(1), "number/known": 1 });
+  for (const name of ["bare", "known"]) await retain(`homeassistant/number/${name}/config`, "");
+  await expectSoon(values).toEqual(sensors);
   const news = [];
   plexus.react(Reading, ({ value }) => void news.push(value));
   await announce("sensor/late", meter({ avty_t: "status" }));
-  await expectSoon(() => values()["sensor/late"]).toBe(1);
+  await expectSoon(() => values()["sensor/late"]).toEqual(stale(1));
   await retain("meter", "");
   await expectSoon(() => Object.values(values())).toEqual([null, null, null]);
   await send("meter", "2");
@@ -216,8 +222,8 @@ test("values are stale while the broker is gone, until their devices are back", 
   await announce("sensor/back", meter({ avty_t: "status" }));
   await announce("sensor/gone", meter({ avty_t: "status", stat_t: "gone" }));
   await retain("status", "online");
-  await retain("gone", "7");
   const { values } = await discover(broker);
+  await retain("gone", "7");
   await expectSoon(() => values()["sensor/gone"]).toBe(7);
   await send("meter", "1");
   await expectSoon(values).toEqual({ "sensor/back": 1, "sensor/gone": 7 });

@@ -153,9 +153,9 @@ test("the smallest silence limit holds for all adapters, also after its own has 
   const { broker, announce, retain } = await startHouse();
   await announce("sensor/tank", { ...config, avty_t: "status" });
   await retain("status", "online");
-  await retain("tank", 15);
   const early = await discover(broker);
-  expect(early.values()).toEqual({ "sensor/tank": 15 });
+  await retain("tank", 15);
+  await expectSoon(early.values).toEqual({ "sensor/tank": 15 });
   const strict = await discover(broker, "discover&staleAfter=500ms");
   const late = await discover(broker, "discover&staleAfter=1h");
   const reader = await discover(broker, "");

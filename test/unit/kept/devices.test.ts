@@ -43,6 +43,39 @@ test("an entity has its category, and whether it is enabled by default", async (
   expect(of("switch/valve").isEnabledByDefault).toBeUndefined();
 });
 
+describe("by default", () => {
+  const hourMs = 3_600_000;
+
+  test("a measurement is stale after two silent hours, and a switch or a set point is not", async () => {
+    const retained = { celsius: "5", valve: "ON", relay: "ON", target: "12" };
+    const { plexus, send } = await startHouse({ retained });
+    const values = valuesIn(plexus);
+    await sleep(10);
+    const others = { "switch/valve": true, "switch/relay": true, "number/target": 12 };
+    expect(values()).toEqual({ ...others, "sensor/celsius": { stale: 5 } });
+    send("celsius", 16);
+    await sleep(2 * hourMs - 100);
+    expect(values()).toEqual({ ...others, "sensor/celsius": 16 });
+    await sleep(200);
+    expect(values()).toEqual({ ...others, "sensor/celsius": { stale: 16 } });
+  });
+
+  test.each([
+    ["its device's longer period", undefined, 5],
+    ["a shorter limit of the adapter", 3 * hourMs, 3],
+  ])("a measurement is stale after %s", async (_, staleAfterMs, hours) => {
+    const { plexus, send } = await startHouse({ staleAfterMs });
+    send("homeassistant/sensor/z/config", { stat_t: "z", unit_of_meas: "°C", exp_aft: 5 * 3_600 });
+    const values = valuesIn(plexus);
+    await sleep(10);
+    send("z", 9);
+    await sleep(hours * hourMs - 100);
+    expect(values()["sensor/z"]).toBe(9);
+    await sleep(200);
+    expect(values()["sensor/z"]).toEqual({ stale: 9 });
+  });
+});
+
 describe("a silence limit", () => {
   test("at the adapter makes a silent device stale elsewhere, and spares lone switches", async () => {
     const retained = { celsius: "5", valve: "ON", relay: "ON", target: "12" };
@@ -88,11 +121,13 @@ describe("a silence limit", () => {
   });
 
   test("of one state counts from the reading, also after its device was offline", async () => {
-    const { plexus, send } = await startHouse({ retained: { celsius: "5" } });
+    const { plexus, send } = await startHouse({ retained: { celsius: "5", target: "12" } });
     const [limited, all] = [plexus.state(Reading, { staleAfterMs: 1_000 }), plexus.state(Reading)];
     const entry = () => limited.entry("sensor/celsius");
     for (const _ of ["loading", "loaded"]) {
-      expect(entry()).toMatchObject({ stale: { reason: "expired" }, isStored: true });
+      expect(entry()).toMatchObject({ isStale: true, isStored: true });
+      const setPoint = limited.entry("number/target");
+      expect(setPoint).toMatchObject({ stale: { reason: "expired" }, isStored: true });
       expect(entry().ageMs).toBeUndefined();
       await limited.ready;
     }

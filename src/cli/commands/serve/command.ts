@@ -60,7 +60,11 @@ export function addServe(program: Command, shell: Shell, finish: (exitCode: numb
     .option("--read-token-file <file>", "a token that cannot publish or ask")
     .option("--publish-token-file <file>", 'lines "TOPIC TOKEN", for devices that post')
     .option("--publish-by-get <topic>", "such a device may use GET; repeatable", append)
-    .option("--stale-after <duration>", "the age limit of posted readings", parsePositiveDuration)
+    .option(
+      "--stale-after <duration>",
+      "the age limit of posted readings (2h)",
+      parsePositiveDuration,
+    )
     .option("--cert <file>", "the certificate for TLS")
     .option("--key <file>", "its private key")
     .option("--origin <origin>", "a site whose pages may connect; repeatable", append)

@@ -143,6 +143,41 @@ describe("keys", () => {
   });
 });
 
+describe("by default", () => {
+  const hourMs = 3_600_000;
+
+  test("an unplugged probe is stale after two hours, and a silent device's relay is not", async () => {
+    const { send, values, after } = start();
+    const [ofBeer, ofWort] = [beer, wort].map((id) => `tasmota/fridge/DS18B20-${id}/Temperature`);
+    send("tele/fridge/STATE", { POWER: "ON" });
+    send("tele/fridge/SENSOR", probes([beer, 9.9], [wort, 18]));
+    await after(2 * hourMs - 1);
+    expect(await values()).toEqual({ [ofBeer]: 9.9, [ofWort]: 18 });
+    send("tele/fridge/SENSOR", probes([wort, 18]));
+    await after(1);
+    expect(await values()).toEqual({ [ofBeer]: { stale: 9.9 }, [ofWort]: 18 });
+    await after(24 * hourMs);
+    expect(await values(Flag)).toEqual({ "tasmota/fridge/1": true });
+  });
+
+  test.each([
+    ["shelly/ht/sensor/humidity", 13 * hourMs, { "shellies/ht/sensor/humidity": "70" }],
+    [
+      "ispindel/a/gravity",
+      4 * hourMs + 200_000,
+      { "ispindel/a/gravity": "70", "ispindel/a/interval": "7200" },
+    ],
+  ])("%s has its own longer period", async (key, periodMs, messages) => {
+    const { send, values, after } = start();
+    for (const [topic, payload] of Object.entries(messages)) send(topic, payload);
+    await after(1_000);
+    await after(periodMs - 1_001);
+    expect((await values())[key]).toBe(70);
+    await after(1_001);
+    expect((await values())[key]).toEqual({ stale: 70 });
+  });
+});
+
 describe("names", () => {
   const cardOf = async ({ kept }) => {
     const pick = ({ name, category }) => [name.replace(/^\S+ /, ""), category];
