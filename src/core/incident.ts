@@ -155,7 +155,6 @@ export interface OtherIncident extends IncidentBase {
     | "commands-doubled"
     | "device-differs"
     | "device-ignored"
-    | "probe-changed"
     | "status-request-failed"
     | "readings-doubled"
     | "readings-withheld"

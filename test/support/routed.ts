@@ -3,6 +3,7 @@
 import type { Neuron } from "../../src/core/neuron.ts";
 import type { State, StateEntry } from "../../src/core/state.ts";
 import { routesAdapter } from "../../src/devices/routes/adapter.ts";
+import { type FirmwareOptions, firmwaresOf } from "../../src/devices/routes/devices/firmwares.ts";
 import type { Route } from "../../src/devices/routes/index.ts";
 import { InprocGanglion } from "../../src/ganglion/inproc.ts";
 import type { Broker, BrokerMessage, DeviceAdapter } from "../../src/ganglion/mqtt/devices.ts";
@@ -26,6 +27,10 @@ function matches(filter: string, topic: string): boolean {
 
 export function startRoutes(routes: readonly Route[], options: PlexusOptions = {}) {
   return startAdapter((clock) => routesAdapter(routes, clock), options);
+}
+
+export function startDevices(devices: FirmwareOptions = {}, staleAfterMs = Infinity) {
+  return startAdapter((clock) => routesAdapter([], clock, staleAfterMs, firmwaresOf(devices)));
 }
 
 export function startAdapter(

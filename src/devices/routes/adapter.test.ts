@@ -5,7 +5,7 @@ import { jsonCodec } from "../../codec/json.ts";
 import { Namespace } from "../../core/namespace.ts";
 import { Neuron } from "../../core/neuron.ts";
 import { routesAdapter } from "./adapter.ts";
-import { routeIn, routeOut, tasmotaRoutes } from "./index.ts";
+import { routeIn, routeOut } from "./index.ts";
 
 const brewery = new Namespace("dev.brewery");
 const codec = jsonCodec(z.object({ tank: z.string(), celsius: z.number() }));
@@ -347,8 +347,7 @@ test.each([
   [() => routeIn("a", SetPoint, { staleAfterMs: 5 }), /add keep/],
   [() => routeOut(SetPoint, "a/+"), /without \+/],
   [() => routeOut(SetPoint, "a", { retain: true }), /at each reconnect/],
-  [() => routesAdapter([tasmotaRoutes()]), /spread a list/],
-  [() => tasmotaRoutes({ fullTopic: "tele/" }), /%prefix% and %topic%/],
+  [() => routesAdapter([[routeIn("a", Temperature)]]), /spread a list/],
 ])("a wrong call gets a clear error: %#", (call, text) => {
   expect(call).toThrow(text);
 });

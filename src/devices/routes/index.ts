@@ -1,20 +1,4 @@
 /** The public names of routes, which `plexo/mqtt` exports. */
-export { type HydrometerReading, ISpindelReading, ispindelRoutes } from "./devices/ispindel.ts";
-export type { RelayCommand, RelayState, SensorReading } from "./devices/neurons.ts";
-export {
-  SetShellyRelay,
-  type ShellyOptions,
-  ShellyReading,
-  ShellyRelay,
-  shellyRoutes,
-} from "./devices/shelly.ts";
-export {
-  SetTasmotaRelay,
-  type TasmotaOptions,
-  TasmotaReading,
-  TasmotaRelay,
-  tasmotaRoutes,
-} from "./devices/tasmota.ts";
 export type { Route } from "./route.ts";
 export {
   type IncomingRoute,

@@ -14,7 +14,7 @@ export function checkRoutes(routes: readonly Route[]): void {
     if (route instanceof IncomingRoute || route instanceof OutgoingRoute) continue;
     const what = `routes[${index}]`;
     checkNotFromOtherCopy(what, route, ["neuron", "template"], "copy");
-    const hint = "; spread a list of routes, as in [...tasmotaRoutes()]";
+    const hint = "; spread a list of routes, as in [...routes]";
     const isList = Array.isArray(route) || typeof route === "function";
     throw wrongArgument(what, route, `the result of routeIn or routeOut${isList ? hint : ""}`);
   }

@@ -7,8 +7,6 @@
  */
 
 import { quoted } from "../../devices/discovery/template/values.ts";
-import { type Family, firmwareOf } from "../../devices/routes/devices/firmware.ts";
-import type { Route } from "../../devices/routes/route.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { DeviceHost } from "./devices.ts";
 import type { MqttLink } from "./link.ts";
@@ -16,7 +14,6 @@ import type { MqttOptions } from "./options.ts";
 import type { Subscriber } from "./subscription-table.ts";
 
 interface Sign {
-  readonly family: Family;
   readonly what: string;
   readonly filter: string;
   /** Narrows a filter that other devices match too. */
@@ -24,10 +21,10 @@ interface Sign {
 }
 
 const signs: readonly Sign[] = [
-  { family: "tasmota", what: "a Tasmota", filter: "tasmota/discovery/+/config" },
-  { family: "shelly", what: "a Shelly", filter: "shellies/+/online" },
-  { family: "shelly", what: "a Shelly", filter: "+/online", pattern: /^shelly/i },
-  { family: "ispindel", what: "an iSpindel", filter: "ispindel/+/gravity" },
+  { what: "a Tasmota", filter: "tasmota/discovery/+/config" },
+  { what: "a Shelly", filter: "shellies/+/online" },
+  { what: "a Shelly", filter: "+/online", pattern: /^shelly/i },
+  { what: "an iSpindel", filter: "ispindel/+/gravity" },
 ];
 
 /** A program's first commands go out before, and a short program never subscribes. */
@@ -46,7 +43,7 @@ export function wantsDeviceHint({
 }: MqttOptions): boolean {
   if (discover === undefined || discover === false || devices === true) return false;
   const hasLogin = (user ?? tls?.certFile) !== undefined;
-  return !hasLogin && routes.every((route) => firmwareOf(route) !== undefined);
+  return !hasLogin && routes.length === 0;
 }
 
 export class DeviceHint {
@@ -57,22 +54,19 @@ export class DeviceHint {
   #pendingCount = 0;
   #timer: ClockTimer | undefined;
 
-  /** @param routes A family whose included routes are among them needs no hint. */
-  constructor(host: DeviceHost, link: MqttLink, routes: readonly Route[]) {
+  constructor(host: DeviceHost, link: MqttLink) {
     this.#host = host;
     this.#link = link;
-    this.#subscribers = signs
-      .filter(({ family }) => !routes.some((route) => firmwareOf(route)?.family === family))
-      .map((sign) => ({
-        kind: "device",
-        filter: sign.filter,
-        receive: ({ topic, payload }) => {
-          if (payload.length > 0 && sign.pattern?.test(topic) !== false) this.#found(sign, topic);
-        },
-        settled: () => {
-          this.#pendingCount -= 1;
-        },
-      }));
+    this.#subscribers = signs.map((sign) => ({
+      kind: "device",
+      filter: sign.filter,
+      receive: ({ topic, payload }) => {
+        if (payload.length > 0 && sign.pattern?.test(topic) !== false) this.#found(sign, topic);
+      },
+      settled: () => {
+        this.#pendingCount -= 1;
+      },
+    }));
   }
 
   /** Call it when discovery has subscribed to the topics of its devices. */
@@ -105,7 +99,7 @@ export class DeviceHint {
     // Discovery may read the device.
     if (own.length === 0 || this.#link.subscriptions.isOfDevice(topic, own)) return;
     this.close();
-    const message = `${what} has published on ${quoted(topic)}, but ?discover reads only devices that announce themselves to Home Assistant; unless another program has its routes, write ?devices`;
+    const message = `${what} has published on ${quoted(topic)}, but ?discover reads only devices that announce themselves to Home Assistant; unless another program reads it, write ?devices`;
     this.#host.report({ kind: "device-ignored", message });
   }
 }

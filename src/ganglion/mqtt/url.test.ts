@@ -7,6 +7,10 @@ test.each([
   ["mqtts://[::1]?ca=ca.pem", { host: "::1", port: 8883, tls: { caFile: "ca.pem" } }],
   ["mqtt://hall:1?discover&qos=1&group=a", { port: 1, discover: true, qos: 1, group: "a" }],
   ["mqtt://hall?discover=ha&waitForServer", { discover: "ha", waitForServer: true }],
+  [
+    "mqtt://hall?devices&shellyPrefixes={device},a/{device}",
+    { shellyPrefixes: ["{device}", "a/{device}"] },
+  ],
   ["mqtt://hall?discover&staleAfter=10m", { staleAfterMs: 600_000 }],
 ])("%s", (url, options) => {
   expect(withMqttUrl(url, {})).toMatchObject(options);
@@ -26,6 +30,9 @@ test.each([
   ["?discover&staleAfter=0", {}, "a duration above 0"],
   ["?discover&staleAfter=soon", {}, "such as 90s"],
   ["?staleAfter=1m", {}, "needs discover"],
+  ["?shellyGeneration=2", {}, "needs devices"],
+  ["?devices&shellyGeneration=3", {}, "write 1, or 2"],
+  ["?devices&tasmotaFullTopics=%topic%/%prefix%", {}, "{device} and {prefix}"],
   ["?discover", { staleAfterMs: -1 }, "staleAfterMs is -1"],
   ["?devices&discover=false", {}, "devices includes discover"],
   ["?retain", {}, "retain is unknown"],

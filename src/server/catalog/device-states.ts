@@ -1,8 +1,7 @@
 /** The states that only devices report, and the commands that change them. */
 import { parseBoundedJson } from "../../util/bounded-json.ts";
 
-const stateTopic =
-  /^(plexo\.devices\.(?:tasmota\.|shelly\.|ispindel\.)?)(Reading|Flag|Text|Entity|Relay|Fallback)\.json$/;
+const stateTopic = /^plexo\.devices\.(?:Reading|Flag|Text|Entity|Fallback)\.json$/;
 
 export interface DeviceCommand {
   readonly topic: string;
@@ -16,14 +15,11 @@ export function isDeviceState(topic: string): boolean {
 }
 
 /** Returns undefined if the state takes no command. */
-export function deviceCommandOf(topic: string, stateJson: string): DeviceCommand | undefined {
-  const [, namespace, type] = stateTopic.exec(topic) ?? [];
-  const { command, entity, value, device, channel, isOn } = fieldsOf(stateJson);
-  const name = type === "Relay" ? "SetRelay" : command;
+export function deviceCommandOf(stateJson: string): DeviceCommand | undefined {
+  const { command: name, entity, value } = fieldsOf(stateJson);
   if (typeof name !== "string" || !/^(?:Press|Set\w+)$/.test(name)) return undefined;
-  const fields =
-    type === "Relay" ? { device, channel, isOn } : { entity, value: value ?? undefined };
-  return { topic: `${namespace}${name}.json`, name, json: JSON.stringify(fields) };
+  const json = JSON.stringify({ entity, value: value ?? undefined });
+  return { topic: `plexo.devices.${name}.json`, name, json };
 }
 
 export function fieldsOf(json: string): Readonly<Record<string, unknown>> {

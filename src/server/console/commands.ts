@@ -64,7 +64,7 @@ async function send(
 ): Promise<Sent> {
   const { topic } = input;
   if (isDeviceState(topic)) {
-    const command = deviceCommandOf(topic, input.json);
+    const command = deviceCommandOf(input.json);
     const advice = command === undefined ? "" : `; to change it, send ${command.topic}`;
     throw new Error(`nothing was sent: only its device reports this state${advice}`);
   }

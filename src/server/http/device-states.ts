@@ -1,9 +1,8 @@
 /**
  * Refuses posts that would publish a device's state for it. A device may post its own readings.
  *
- * With the routes for Tasmota or Shelly, every restored reading of their types counts as a
- * device's. With `?devices`, so does every restored key that begins with `tasmota/`, `shelly/` or
- * `ispindel/`.
+ * With `?devices`, every restored key that begins with `tasmota/`, `shelly/` or `ispindel/` counts as
+ * a device's.
  */
 
 import type { State } from "../../core/state.ts";
@@ -13,18 +12,11 @@ import { fieldsOf } from "../catalog/device-states.ts";
 import { fallbackTopic } from "../catalog/fallbacks.ts";
 import { Problem } from "./problem.ts";
 
-type Fields = Partial<Record<"entity" | "command" | "device" | "sensor" | "quantity", string>>;
+type Fields = Partial<Record<"entity" | "command", string>>;
 
-const relayTopic = /^plexo\.devices\.(?:tasmota|shelly)\.Relay\.json$/;
 const entityTopic = /^plexo\.devices\.(?:Reading|Flag|Text|Entity)\.json$/;
-const probeTopic = /^plexo\.devices\.(?:tasmota|shelly)\.Reading\.json$/;
 const keysMax = 10_000;
 const decoder = new TextDecoder();
-
-/** Whether only a device adapter publishes the topic, whatever the key. */
-export function isOnlyReported(topic: string): boolean {
-  return relayTopic.test(topic) || topic === fallbackTopic;
-}
 
 export class DeviceStates {
   readonly #plexus: Plexus;
@@ -38,22 +30,20 @@ export class DeviceStates {
   }
 
   covers(topic: string): boolean {
-    return isOnlyReported(topic) || entityTopic.test(topic) || probeTopic.test(topic);
+    return topic === fallbackTopic || entityTopic.test(topic);
   }
 
   /** @throws {Problem} (rejects) if the value takes a command, or an adapter reports its key. */
   async check(topic: string, payload: Uint8Array, givenKey: string | undefined): Promise<void> {
-    if (isOnlyReported(topic))
-      throw refusal(topic, relayTopic.test(topic) ? "SetRelay" : undefined);
+    if (topic === fallbackTopic) throw refusal(undefined);
     await this.#states.get(topic)?.ready;
-    const { entity = "", command, device, sensor, quantity } = fieldsIn(payload);
-    const ownKey = entityTopic.test(topic) ? entity : `${device}/${sensor}/${quantity}`;
+    const { entity = "", command } = fieldsIn(payload);
     // A typed subscriber computes the key from the value, whatever the post gives.
-    const keys = [ownKey, givenKey ?? ownKey];
+    const keys = [entity, givenKey ?? entity];
     for (const key of keys) {
       const entry = this.#states.get(topic)?.entry(key);
       const taken = (entry && fieldsIn(entry.value).command) ?? command;
-      if (taken !== undefined || this.#belongsToAnother(topic, key)) throw refusal(topic, taken);
+      if (taken !== undefined || this.#belongsToAnother(topic, key)) throw refusal(taken);
     }
     for (const key of keys) evictOldest(this.#posted.set(`${topic} ${key}`, true), keysMax);
   }
@@ -75,10 +65,10 @@ function fieldsIn(payload: Uint8Array): Fields {
   return fieldsOf(decoder.decode(payload));
 }
 
-function refusal(topic: string, command: string | undefined): Problem {
+function refusal(command: string | undefined): Problem {
   const advice =
     command === undefined
       ? "it takes no command"
-      : `to change it, post to /topics/${topic.replace(/\w+\.json$/, "")}${command}.json`;
+      : `to change it, post to /topics/plexo.devices.${command}.json`;
   return new Problem(409, "conflict", `only its device reports this state; ${advice}`);
 }

@@ -9,9 +9,9 @@ import { widestOf } from "../../tools/schemas/widest-schema.ts";
 import { checkOptions } from "../../util/checks/options.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { version } from "../../util/version.ts";
+import { fallbackTopic } from "../catalog/fallbacks.ts";
 import { digitsUpTo, jsonFormOf, text } from "../catalog/json-forms.ts";
 import { unitsHeaderOf } from "./client-units.ts";
-import { isOnlyReported } from "./device-states.ts";
 import { Components } from "./openapi-components.ts";
 import {
   entryOf,
@@ -129,7 +129,7 @@ class Document {
     const kept = uses.flatMap((each) => each.kept || []);
     const hasKeys = kept.some((each) => each.hasKeys);
     const maySend =
-      may("send", topic) && !isOnlyReported(topic) && payloadFormatOf(topic).isDecodable;
+      may("send", topic) && topic !== fallbackTopic && payloadFormatOf(topic).isDecodable;
     const add = (method: string, path: string, verb: string, operation: object): void => {
       // Only the topic decides the id, so that it stays the same when other types appear.
       const operationId = this.components.take(`${verb}_${topic.replace(/\.json$/, "")}`);

@@ -1,5 +1,5 @@
 /** The gateway publishes no device's state for it. */
-import { Flag, Reading, TasmotaRelay } from "plexo/mqtt";
+import { Flag, Reading } from "plexo/mqtt";
 import { expect, test } from "vitest";
 import { openSite } from "./site.ts";
 
@@ -8,16 +8,13 @@ const entity = (key, value) => ({ entity: key, name: key, platform: "sensor", va
 test("a reported state is refused with its command, and a device's own reading is taken", async () => {
   const { program, call } = await openSite();
   const [flags, readings] = [program.state(Flag), program.state(Reading)];
-  const relay = { device: "pump", channel: 1, isOn: false };
   await program.transmit(Flag, { ...entity("chiller", false), command: "SetFlag" });
   await program.transmit(Reading, entity("probe", 4));
-  await program.transmit(TasmotaRelay, relay);
-  for (const { name } of [Flag, Reading, TasmotaRelay])
+  for (const { name } of [Flag, Reading])
     await expect.poll(async () => (await call(`/state/${name}`)).json.entries?.length).toBe(1);
 
   for (const [path, body, advice] of [
     [Flag.name, entity("chiller", true), "/topics/plexo.devices.SetFlag.json"],
-    [TasmotaRelay.name, relay, "/topics/plexo.devices.tasmota.SetRelay.json"],
     [`${Reading.name}?key=other`, entity("probe", 9), "takes no command"],
     [`${Reading.name}?key=probe`, entity("other", 9), "takes no command"],
   ] as const) {

@@ -1,11 +1,6 @@
 /** A command reaches its device once, and now or never. */
 import { expect, test } from "vitest";
-import {
-  SetFlag,
-  SetShellyRelay,
-  SetTasmotaRelay,
-  tasmotaRoutes,
-} from "../../../src/ganglion/mqtt.ts";
+import { routeOut, SetFlag, SetNumber } from "../../../src/ganglion/mqtt.ts";
 import {
   Namespace,
   Neuron,
@@ -19,7 +14,9 @@ import { plainClient } from "./clients.ts";
 import { expectSoon, startHouse } from "./house.ts";
 
 const plugOn = { entity: "switch/plug", value: true };
-const pumpOn = { device: "pump", isOn: true };
+const level = { entity: "number/level", value: 1 };
+const Pump = new Neuron("Pump", new Namespace("dev.brewery"), stringCodec);
+const routes = [routeOut(Pump, "cmnd/pump/POWER")];
 
 async function startPlug() {
   const house = await startHouse();
@@ -48,8 +45,8 @@ test.for(["flush", "close"] as const)(
   async (call) => {
     const house = await startHouse();
     const commands = await house.record("cmnd/#");
-    const { plexus } = await join(house.broker.url, { routes: tasmotaRoutes() });
-    for (let count = 0; count < 300; count++) await plexus.transmit(SetTasmotaRelay, pumpOn);
+    const { plexus } = await join(house.broker.url, { routes });
+    for (let count = 0; count < 300; count++) await plexus.transmit(Pump, "ON");
     if (call === "flush") await plexus.flush();
     await plexus.close({ lingerMs: call === "flush" ? 0 : 20_000 });
     expect(plexus.stats().dropped).toEqual({});
@@ -124,7 +121,7 @@ test("a command is dropped while the broker is away, and other messages wait", a
   await broker.stop();
   await expectSoon(() => kinds).toContain("connection-lost");
   await plexus.transmit(SetFlag, plugOn);
-  await plexus.transmit(SetTasmotaRelay, pumpOn);
+  await plexus.transmit(SetNumber, level);
   await plexus.transmitRaw("dev.other", new Uint8Array(1));
   expect(ganglion.stats()).toMatchObject({ queueDepth: 1, dropped: { unsendable: 2 } });
 });
@@ -144,16 +141,18 @@ test("a command that is queued when the connection breaks is not sent on the nex
 test("only a command that no adapter of the ganglion takes goes to its plexo topic", async () => {
   const house = await startPlug();
   const messages = await house.record("#");
-  const { plexus } = await join(house.broker.url, { discover: true, routes: tasmotaRoutes() });
+  const { plexus } = await join(house.broker.url, { discover: true, routes });
+  const other = await join(house.broker.url, { prefix: "other" });
   await plexus.transmit(SetFlag, plugOn);
   await plexus.flush();
-  await plexus.transmit(SetTasmotaRelay, pumpOn);
-  await plexus.transmit(SetShellyRelay, pumpOn);
+  await plexus.transmit(Pump, "ON");
+  await plexus.flush();
+  await other.plexus.transmit(SetNumber, level);
   const topics = () =>
-    messages.map((each) => each.split(" ")[0]).filter((each) => /^cmnd|\/Set/.test(each));
+    messages.map((each) => each.split(" ")[0]).filter((each) => /^cmnd|\/(?:Set|Pump)/.test(each));
   await expectSoon(topics).toEqual([
     "cmnd/plug",
     "cmnd/pump/POWER",
-    "plexo/devices/shelly/SetRelay/json",
+    "other/plexo/devices/SetNumber/json",
   ]);
 });

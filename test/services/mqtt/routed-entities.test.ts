@@ -1,14 +1,7 @@
 /** The URL option `devices`, and the hint at it, against a real mosquitto. */
 import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
-import {
-  CommandRefused,
-  FailSafe,
-  Reading,
-  routeIn,
-  SetFlag,
-  tasmotaRoutes,
-} from "../../../src/ganglion/mqtt.ts";
+import { CommandRefused, FailSafe, Reading, routeIn, SetFlag } from "../../../src/ganglion/mqtt.ts";
 import { openGanglion } from "../../../src/index.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 import { startMosquitto } from "./broker.ts";
@@ -121,7 +114,7 @@ test("discover names the option devices once, unless something reads the device 
     hintsFor([tasmota, "ispindel/float/gravity"]),
     hintsFor(["shellies/shelly1-A1/online"]),
     hintsFor(["shellyplus1-a1/online"]),
-    hintsFor([tasmota, "ispindel/float/gravity"], { routes: tasmotaRoutes() }),
+    hintsFor(["ispindel/float/gravity"]),
   ]);
   await expectSoon(() => hinted).toEqual(
     ["a Tasmota", "a Shelly", "a Shelly", "an iSpindel"].map((what) => [

@@ -1,16 +1,7 @@
 /** `FailSafe` for Tasmota and Shelly relays, against a real mosquitto. */
 import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
-import {
-  CommandRefused,
-  FailSafe,
-  Fallback,
-  SetFlag,
-  SetShellyRelay,
-  SetTasmotaRelay,
-  shellyRoutes,
-  tasmotaRoutes,
-} from "../../../src/ganglion/mqtt.ts";
+import { CommandRefused, FailSafe, Fallback, SetFlag } from "../../../src/ganglion/mqtt.ts";
 import { openGanglion } from "../../../src/index.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 import { expectSoon, startHouse } from "./house.ts";
@@ -33,24 +24,24 @@ const laterShelly = {
   entity: "shelly/plus/0",
   online: ["plus/online", "true"],
   command: "plus/rpc",
-  reportsAt: "plus/command/switch:0",
-  read: (text) => JSON.parse(text).params.on,
+  read: (text) => JSON.parse(text).params?.on,
   report: (output) => ["plus/status/switch:0", JSON.stringify({ output })],
 };
 
-async function start({ entity, online, command, reportsAt = command, read, report }, query = "") {
+async function start({ entity, online, command, read, report }) {
   const { broker, retain } = await startHouse();
   const client = await connectAsync(broker.url, { reconnectPeriod: 0 });
   onTestFinished(() => client.endAsync(true));
   const relay = { isOn: false, misses: 0 };
-  client.on("message", (topic, payload) => {
-    if (topic === command && relay.misses-- <= 0) relay.isOn = read(String(payload));
-    if (topic === reportsAt) client.publish(...report(relay.isOn));
+  client.on("message", (_, payload) => {
+    // A later Shelly reports at the status request that follows each command.
+    const isOn = read(String(payload));
+    if (isOn !== undefined && relay.misses-- <= 0) relay.isOn = isOn;
+    if (isOn === undefined || entity !== laterShelly.entity) client.publish(...report(relay.isOn));
   });
-  await client.subscribeAsync([command, reportsAt]);
+  await client.subscribeAsync(command);
   await retain(...online);
-  const routes = [...tasmotaRoutes(), ...shellyRoutes()];
-  const adapter = quietPlexus({ ganglia: [await openGanglion(broker.url + query, { routes })] });
+  const adapter = quietPlexus({ ganglia: [await openGanglion(`${broker.url}?devices`)] });
   const controller = quietPlexus();
   await wire(adapter, controller);
   const failSafe = new FailSafe(controller, SetFlag, { entity, fallback: false });
@@ -71,8 +62,8 @@ test.each([tasmota, firstShelly, laterShelly])(
   },
 );
 
-test("beside discovery, an unknown relay is not armed, and a closing adapter fires", async () => {
-  const { relay, adapter, controller } = await start(tasmota, "?discover");
+test("an unknown relay is not armed, and a closing adapter fires", async () => {
+  const { relay, adapter, controller } = await start(tasmota);
   for (const entity of [
     "tasmota/chiler/1",
     "tasmota/chiller/0",
@@ -86,18 +77,17 @@ test("beside discovery, an unknown relay is not armed, and a closing adapter fir
   await expectSoon(() => relay.isOn).toBe(false);
 });
 
-test.each([
-  [tasmota, SetTasmotaRelay, { device: "chiller", channel: 2 }],
-  [tasmota, SetTasmotaRelay, { device: "chiller", channel: 0 }],
-  [laterShelly, SetShellyRelay, { device: "plus" }],
-])("a plain command does not start a resting relay (%#)", async (device, command, target) => {
-  const { relay, adapter, controller } = await start(device);
-  const reasons: string[] = [];
-  adapter.react(CommandRefused, ({ reason }) => void reasons.push(reason));
-  const options = { entity: device.entity, fallback: false, restMs: 300_000 };
-  await new FailSafe(controller, SetFlag, options).set(false);
-  await expectSoon(() => relay.isOn).toBe(false);
-  await controller.transmit(command, { ...target, isOn: true });
-  await expectSoon(() => reasons).toContain("resting");
-  expect(relay.isOn).toBe(false);
-});
+test.each([tasmota, laterShelly])(
+  "a plain command does not start $entity at rest",
+  async (device) => {
+    const { relay, adapter, controller } = await start(device);
+    const reasons: string[] = [];
+    adapter.react(CommandRefused, ({ reason }) => void reasons.push(reason));
+    const options = { entity: device.entity, fallback: false, restMs: 300_000 };
+    await new FailSafe(controller, SetFlag, options).set(false);
+    await expectSoon(() => relay.isOn).toBe(false);
+    await controller.transmit(SetFlag, { entity: device.entity, value: true });
+    await expectSoon(() => reasons).toContain("resting");
+    expect(relay.isOn).toBe(false);
+  },
+);

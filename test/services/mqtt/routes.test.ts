@@ -5,18 +5,7 @@ import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import {
-  ISpindelReading,
-  ispindelRoutes,
-  routeIn,
-  SetTasmotaRelay,
-  ShellyReading,
-  ShellyRelay,
-  shellyRoutes,
-  TasmotaReading,
-  TasmotaRelay,
-  tasmotaRoutes,
-} from "../../../src/ganglion/mqtt.ts";
+import { Flag, Reading, routeIn, SetFlag } from "../../../src/ganglion/mqtt.ts";
 import { Namespace, Neuron, openGanglion } from "../../../src/index.ts";
 import { endWithUs } from "../../support/end-with-us.ts";
 import { contentsOf } from "../../support/routed.ts";
@@ -39,8 +28,8 @@ const { devices } = JSON.parse(readFileSync("test/golden/mqtt-devices.json", "ut
 const samples = devices.flatMap(({ messages }) => messages);
 const patience = { interval: 10 };
 
-async function startGateway({ url }, routes) {
-  const ganglion = await openGanglion(url, { routes });
+async function startGateway({ url }, routes, devices = false) {
+  const ganglion = await openGanglion(url, { routes, devices });
   const plexus = quietPlexus({ ganglia: [ganglion] });
   await plexus.react(Temperature, () => {}).ready;
   return { ganglion, plexus };
@@ -64,51 +53,47 @@ const celsiusOf = ({ celsius }) => celsius;
 
 test("a later program on another transport finds the samples in its state", async () => {
   const broker = await startMosquitto();
-  const { plexus, ganglion } = await startGateway(broker, [
-    ...tasmotaRoutes(),
-    ...shellyRoutes(),
-    ...ispindelRoutes(),
-    routeIn("{tank}/sensor/bed_temperature/state", Temperature, { field: "celsius" }),
-    routeIn("tiltbridge/tilt_{tank}", Temperature, {
-      read: ({ Temp }, { tank }) => ({ tank, celsius: Math.round((Temp - 32) / 1.8) }),
-    }),
-    routeIn("zigbee2mqtt/{...tank}", Temperature, {
-      payload: z.object({ temperature: z.number() }),
-      read: ({ temperature }, { tank }) => ({ tank, celsius: temperature }),
-    }),
-  ]);
+  const { plexus, ganglion } = await startGateway(
+    broker,
+    [
+      routeIn("{tank}/sensor/bed_temperature/state", Temperature, { field: "celsius" }),
+      routeIn("tiltbridge/tilt_{tank}", Temperature, {
+        read: ({ Temp }, { tank }) => ({ tank, celsius: Math.round((Temp - 32) / 1.8) }),
+      }),
+      routeIn("zigbee2mqtt/{...tank}", Temperature, {
+        payload: z.object({ temperature: z.number() }),
+        read: ({ temperature }, { tank }) => ({ tank, celsius: temperature }),
+      }),
+    ],
+    true,
+  );
   const incidents = [];
   plexus.on("incident", ({ message }) => void incidents.push(message));
   const { send } = await connectDevice(broker);
   // All at once, so that the iSpindel's burst is not split on a busy machine.
   await Promise.all(samples.map(({ topic, payload, retain }) => send(topic, payload, retain)));
-  await expectState(plexus, ISpindelReading).toHaveProperty("iSpindel001");
+  await expectState(plexus, Reading).toHaveProperty(["ispindel/iSpindel001/gravity"]);
 
   const later = quietPlexus();
   await wire(plexus, later);
-  const shelly = "shellyplus1pm-020000aabb03";
+  const shelly = "shelly/shellyplus1pm-020000aabb03";
   const withUnit = ({ value, unit }) => `${value} ${unit}`;
-  await expectState(later, ISpindelReading).toEqual({
-    iSpindel001: {
-      device: "iSpindel001",
-      gravity: 12.48211,
-      celsius: 11.4375,
-      tiltDegrees: 52.31874,
-      batteryVolts: 3.968717,
-      intervalSeconds: 900,
-      rssi: -71,
-    },
+  await expectState(later, Flag, ({ value }) => value).toMatchObject({
+    "tasmota/chiller/1": true,
+    [`${shelly}/0`]: true,
   });
-  await expectState(later, TasmotaReading, withUnit).toEqual({
-    "tank-a/DS18B20/Temperature": { stale: "11.4 °C" },
-    "pump/ENERGY/Total": "3.2 kWh",
-    "pump/ENERGY/Power": "41 W",
-    "pump/ENERGY/Voltage": "229 V",
-    "pump/ENERGY/Current": "0.19 A",
-  });
-  await expectState(later, TasmotaRelay, ({ isOn }) => isOn).toEqual({ "chiller/1": true });
-  await expectState(later, ShellyRelay, ({ isOn }) => isOn).toEqual({ [`${shelly}/0`]: true });
-  await expectState(later, ShellyReading, withUnit).toEqual({
+  await expectState(later, Reading, withUnit).toMatchObject({
+    "ispindel/iSpindel001/gravity": "12.48211 undefined",
+    "ispindel/iSpindel001/celsius": "11.4375 °C",
+    "ispindel/iSpindel001/tiltDegrees": "52.31874 °",
+    "ispindel/iSpindel001/batteryVolts": "3.968717 V",
+    "ispindel/iSpindel001/intervalSeconds": "900 s",
+    "ispindel/iSpindel001/rssi": "-71 dBm",
+    "tasmota/tank-a/DS18B20-0000AA11BB22/Temperature": { stale: "11.4 °C" },
+    "tasmota/pump/ENERGY/Total": "3.2 kWh",
+    "tasmota/pump/ENERGY/Power": "41 W",
+    "tasmota/pump/ENERGY/Voltage": "229 V",
+    "tasmota/pump/ENERGY/Current": "0.19 A",
     [`${shelly}/switch:0/apower`]: "39.5 W",
     [`${shelly}/switch:0/voltage`]: "231.2 V",
     [`${shelly}/switch:0/current`]: "0.19 A",
@@ -165,7 +150,7 @@ test("a lost broker makes routed keys stale, also for others, until they report"
 
 test("a command from another transport reaches the device once, and is not retained", async () => {
   const broker = await startMosquitto();
-  const { plexus } = await startGateway(broker, tasmotaRoutes());
+  const { plexus } = await startGateway(broker, [], true);
   const panel = quietPlexus();
   await wire(plexus, panel);
   const listen = async () => {
@@ -174,22 +159,25 @@ test("a command from another transport reaches the device once, and is not retai
     device.client.on("message", (topic, payload) =>
       received.push(`${topic} ${payload.toString()}`),
     );
-    await device.client.subscribeAsync(["cmnd/#", "plexo/devices/tasmota/Relay/json"]);
+    await device.client.subscribeAsync(["cmnd/+/POWER1", "cmnd/+/POWER2"]);
     return { ...device, received };
   };
   const chiller = await listen();
-  await panel.ready(SetTasmotaRelay);
-  await panel.transmit(SetTasmotaRelay, { device: "chiller", isOn: true });
+  await chiller.send("stat/chiller/POWER", "OFF");
+  await expectState(panel, Flag, ({ value }) => value).toEqual({ "tasmota/chiller/1": false });
+  await chiller.send("tele/chiller/LWT", "Online");
+  await panel.ready(SetFlag);
+  await panel.transmit(SetFlag, { entity: "tasmota/chiller/1", value: true });
   await expect.poll(() => chiller.received, patience).toHaveLength(1);
   await chiller.send("stat/chiller/POWER", "ON");
-  await expectState(panel, TasmotaRelay, ({ isOn }) => isOn).toEqual({ "chiller/1": true });
+  await expectState(panel, Flag, ({ value }) => value).toEqual({ "tasmota/chiller/1": true });
 
   const rebooted = await listen();
-  await panel.transmit(SetTasmotaRelay, { device: "chiller", channel: 2, isOn: false });
+  await panel.transmit(SetFlag, { entity: "tasmota/chiller/2", value: false });
   await expect.poll(() => rebooted.received, patience).toEqual(["cmnd/chiller/POWER2 OFF"]);
   await expect
     .poll(() => chiller.received, patience)
-    .toEqual(["cmnd/chiller/POWER ON", "cmnd/chiller/POWER2 OFF"]);
+    .toEqual(["cmnd/chiller/POWER1 ON", "cmnd/chiller/POWER2 OFF"]);
 });
 
 test("malformed, huge and flooding messages are counted, and the next one arrives", async () => {

@@ -1,11 +1,32 @@
-/** What plexo knows about the devices of the included routes, beyond the routes themselves. */
+/** What the option `devices` knows about a firmware: its routes, its commands and its status requests. */
 
+import { wrongArgument } from "../../../util/checks/arguments.ts";
 import type { Message } from "../../discovery/definition.ts";
-import type { Route } from "../route.ts";
-import type { IncomingRoute } from "../route-in.ts";
-import type { Captures } from "../topic-template.ts";
+import { Flag, Reading } from "../../discovery/types.ts";
+import { IncomingRoute, type RouteInOptions } from "../route-in.ts";
+import { type Captures, TopicTemplate } from "../topic-template.ts";
 
 export type Family = "tasmota" | "shelly" | "ispindel";
+
+/** One number that a device measures. */
+export interface SensorReading {
+  /** The device's name in its MQTT topics. */
+  readonly device: string;
+  /** The part of the device, such as `DS18B20-1` or `switch:0`. */
+  readonly sensor: string;
+  /** The device's own name for the quantity, such as `Temperature` or `apower`. */
+  readonly quantity: string;
+  readonly value: number;
+  /** Absent if it is unknown. */
+  readonly unit?: string | undefined;
+}
+
+export interface RelayState {
+  readonly device: string;
+  /** Tasmota counts from 1, and Shelly from 0. */
+  readonly channel: number;
+  readonly isOn: boolean;
+}
 
 /** A message on the topic of one of a firmware's routes. */
 export interface FirmwareMessage {
@@ -31,9 +52,9 @@ export interface StatusProtocol {
 /** One firmware, with the topics that the user has chosen for it. */
 export interface Firmware {
   readonly family: Family;
-  readonly routes: readonly Route[];
-  /** Routes that only the option `devices` runs. */
-  readonly furtherRoutes?: readonly IncomingRoute[];
+  readonly routes: readonly IncomingRoute[];
+  /** The messages that switch a relay. @throws {UsageError} if the name does not fit into a topic. */
+  readonly commandsOf?: (relay: RelayState) => readonly Message[];
   readonly status?: StatusProtocol;
   /** Whether a message has all relays of its device. Without it, a device replies with a message for each. */
   readonly listsRelays?: (message: FirmwareMessage) => boolean;
@@ -45,18 +66,38 @@ export interface Firmware {
   };
 }
 
-const firmwares = new WeakMap<Route, Firmware>();
-
-/** Returns the firmware's routes, for which `firmwareOf` then finds it. */
-export function routesOfFirmware(firmware: Firmware): Route[] {
-  for (const route of [...firmware.routes, ...(firmware.furtherRoutes ?? [])])
-    firmwares.set(route, firmware);
-  return [...firmware.routes];
+interface FirmwareRouteOptions<T, Topic extends string> extends RouteInOptions<T> {
+  readonly readAll: (payload: unknown, captures: Captures<Topic>) => readonly T[];
 }
 
-/** Undefined for a program's own route. */
-export function firmwareOf(route: Route): Firmware | undefined {
-  return firmwares.get(route);
+/** Its values become entities: mostly `Reading`, and `Flag` for contacts. */
+export function sensorRoute<Topic extends string, T = SensorReading>(
+  topic: Topic,
+  options: FirmwareRouteOptions<NoInfer<T>, Topic>,
+): IncomingRoute {
+  return new IncomingRoute(topic, Reading, options);
+}
+
+export function relayRoute<Topic extends string>(
+  topic: Topic,
+  options: FirmwareRouteOptions<RelayState, Topic>,
+): IncomingRoute {
+  return new IncomingRoute(topic, Flag, options);
+}
+
+/**
+ * Returns the first levels of a firmware's topics, without a final slash.
+ * @throws {UsageError} unless they have exactly the placeholders of `example`.
+ */
+export function checkLevels(option: string, given: string, example: string): string {
+  const what = `an element of ${option}`;
+  const { names, hasWildcard } = new TopicTemplate(given, what);
+  const needed = new TopicTemplate(example, what).names;
+  const fits =
+    names.length === needed.length && needed.every((name) => given.includes(`{${name}}`));
+  if (fits && !hasWildcard) return given.replace(/\/$/, "");
+  const placeholders = needed.map((name) => `{${name}}`).join(" and ");
+  throw wrongArgument(what, given, `a topic with ${placeholders}, such as ${example}`);
 }
 
 /** Whether a device's text can be a probe's id, and so a part of a key. */

@@ -1,10 +1,8 @@
-/** Converts the values of the included routes to `Reading` and `Flag`. */
+/** Converts the values of a firmware's routes to `Reading` and `Flag`. */
 
 import { Flag, Reading, SetFlag } from "../../discovery/types.ts";
-import type { Family } from "../devices/firmware.ts";
+import type { Family, RelayState, SensorReading } from "../devices/firmware.ts";
 import type { HydrometerReading } from "../devices/ispindel.ts";
-import type { RelayState, SensorReading } from "../devices/neurons.ts";
-import { isMeasured } from "../devices/silence.ts";
 import type { Presented } from "../route-reader.ts";
 import { type Label, labelOf } from "./labels.ts";
 
@@ -12,6 +10,9 @@ import { type Label, labelOf } from "./labels.ts";
 export interface PresentedEntity extends Presented {
   readonly value: Reading | Flag;
 }
+
+/** The readings that are contacts, alarms or settings. */
+const changeOnly = /^(?:state|input|output|alarm|mute|flood|motion|brightness|(?:\w+_)?pos)$/i;
 
 type HydrometerField = Exclude<keyof HydrometerReading, "device">;
 
@@ -51,7 +52,7 @@ export function sensorEntity(
   const { device, sensor, quantity, value: number, unit } = origin;
   const label = labelOf(family, origin, probe);
   const description = descriptionOf(family, device, `${probe ?? sensor}/${quantity}`, label);
-  const isMeasurement = isMeasured(quantity) && !label.isFlag && !label.isOccasional;
+  const isMeasurement = !changeOnly.test(quantity) && !label.isFlag && !label.isOccasional;
   const reporting = { deviceId: description.deviceId, isMeasurement };
   if (!label.isFlag) {
     const value = { ...description, platform: "sensor", value: number, unit };

@@ -1,7 +1,6 @@
 /** Gives the readings of Tasmota and Shelly plain names, and tells their main values from the rest. */
 
-import type { Family } from "../devices/firmware.ts";
-import type { SensorReading } from "../devices/neurons.ts";
+import type { Family, SensorReading } from "../devices/firmware.ts";
 
 export interface Label {
   readonly name: string;

@@ -1,26 +1,17 @@
-import { runInNewContext } from "node:vm";
 import { describe, expect, test } from "vitest";
-import { startAdapter, startRoutes } from "../../../../test/support/routed.ts";
+import { startAdapter } from "../../../../test/support/routed.ts";
 import { CommandRefused, Flag, Reading, SetFlag } from "../../discovery/types.ts";
 import { routesAdapter } from "../adapter.ts";
-import {
-  ISpindelReading,
-  ispindelRoutes,
-  SetTasmotaRelay,
-  shellyRoutes,
-  TasmotaReading,
-  tasmotaRoutes,
-} from "../index.ts";
-import { entityRoutesFor } from "./firmwares.ts";
+import { firmwaresOf } from "../devices/firmwares.ts";
 
 const [beer, wort] = ["00000566CC39", "0000059352D4"];
 async function settle() {
   for (const _ of [1, 2]) await new Promise((resolve) => setImmediate(resolve));
 }
 
-function start({ routes = [], limitMs = Infinity, options = {} } = {}) {
+function start({ devices = {}, limitMs = Infinity, options = {} } = {}) {
   const scene = startAdapter(
-    (clock) => routesAdapter(routes, clock, limitMs, entityRoutesFor(routes)),
+    (clock) => routesAdapter([], clock, limitMs, firmwaresOf(devices)),
     options,
   );
   const refusals = [];
@@ -124,22 +115,17 @@ describe("keys", () => {
     ]);
   });
 
-  test("given routes keep their types, supply the topics, and send a command once", async () => {
-    const routes = tasmotaRoutes({ fullTopic: "%topic%/%prefix%/" });
-    const { send, values, after, set, plexus, published } = start({ routes });
+  test("another FullTopic replaces the default one", async () => {
+    const devices = { tasmotaFullTopics: ["{device}/{prefix}"] };
+    const { send, values, after, set } = start({ devices });
     send("fridge/tele/LWT", "Online");
     send("fridge/tele/SENSOR", probes([beer, 9.9]));
     send("tele/other/SENSOR", probes([wort, 18]));
-    expect([await values(), await values(TasmotaReading)]).toEqual([
-      { [`tasmota/fridge/DS18B20-${beer}/Temperature`]: 9.9 },
-      { "fridge/DS18B20/Temperature": 9.9 },
-    ]);
+    expect(await values()).toEqual({ [`tasmota/fridge/DS18B20-${beer}/Temperature`]: 9.9 });
     expect((await after(1_000)).map(([topic]) => topic)).toEqual(
       Array(2).fill("fridge/cmnd/STATUS"),
     );
     expect(await set("tasmota/fridge/1", true)).toEqual([["fridge/cmnd/POWER1", "ON"]]);
-    await plexus.transmit(SetTasmotaRelay, { device: "fridge", isOn: false });
-    expect(published).toEqual([["fridge/cmnd/POWER", "OFF"]]);
   });
 });
 
@@ -267,7 +253,7 @@ describe("a missing relay", () => {
   });
 
   test("is refused for a first Shelly only after it was asked", async () => {
-    const { send, set, after, refusals } = start({ routes: shellyRoutes({ generation: 1 }) });
+    const { send, set, after, refusals } = start({ devices: { shellyGeneration: 1 } });
     send("shellies/two/relay/0", "on");
     send("shellies/two/online", "true");
     expect(await set("shelly/two/2", true)).toHaveLength(1);
@@ -333,8 +319,11 @@ describe("status requests", () => {
   });
 
   test("the remedy for a later Shelly under the prefix shellies keeps the others, and ends the incident", async () => {
-    async function runCellar(routes) {
-      const { replay, send, after, values, incidents } = start({ routes, limitMs: 6_000 });
+    async function runCellar(shellyPrefixes) {
+      const { replay, send, after, values, incidents } = start({
+        devices: { shellyPrefixes },
+        limitMs: 6_000,
+      });
       for (const prefix of [name, "shellies/ale", "shellies/first"])
         replay(`${prefix}/online`, "true");
       for (let second = 0; second < 12; second++) {
@@ -348,11 +337,10 @@ describe("status requests", () => {
       const devices = Object.keys(await values()).map((key) => key.split("/")[1]);
       return { devices: new Set(devices), incidents };
     }
-    const before = await runCellar([]);
+    const before = await runCellar(undefined);
     expect(before.devices).toEqual(new Set(["first", name]));
-    const [remedy] = /(?<=the routes ).*/.exec(before.incidents.join("\n"));
-    const routes = runInNewContext(remedy, { shellyRoutes });
-    expect(await runCellar([...routes])).toEqual({
+    const [remedy] = /(?<=shellyPrefixes=).*/.exec(before.incidents.join("\n"));
+    expect(await runCellar(remedy.split(","))).toEqual({
       devices: new Set(["ale", "first", name]),
       incidents: [],
     });
@@ -397,10 +385,9 @@ describe("status requests", () => {
     expect(attempts).toEqual(expected);
   });
 
-  test("a passive program, a closed adapter and released routes ask nothing", async () => {
+  test("a passive program and a closed adapter ask nothing", async () => {
     const [passive, closed] = [start({ options: { watches: "messages" } }), start()];
-    const released = startRoutes([...tasmotaRoutes(), ...shellyRoutes()]);
-    for (const scene of [passive, closed, released]) {
+    for (const scene of [passive, closed]) {
       scene.send("tele/fridge/LWT", "Online");
       for (const each of [name, "garage"]) scene.send(`${each}/online`, "true");
       if (scene === closed) scene.adapter.close();
@@ -411,31 +398,11 @@ describe("status requests", () => {
   });
 });
 
-describe("the included routes", () => {
-  test("report once that another probe has a Tasmota's numbered key", () => {
-    const { send, replay, incidents } = startRoutes(tasmotaRoutes());
-    replay("tele/fridge/SENSOR", probes([beer, 9.9], [wort, 18.1]));
-    send("tele/fridge/SENSOR", probes([beer, 9.9], [wort, 18.1]));
-    expect(incidents).toEqual([]);
-    for (const each of [send, send]) each("tele/fridge/SENSOR", probes([wort, 18], ["A1", 20]));
-    replay("tele/fridge/SENSOR", probes([beer, 9.9], [wort, 18.1]));
-    expect(incidents).toEqual([
-      expect.stringContaining(`DS18B20-1" was DS18B20-${beer}, and is now DS18B20-${wort}`),
-      expect.stringContaining("DS18B20-2"),
-    ]);
-  });
-
+describe("the routes of the firmwares", () => {
   test("skip a Shelly's status that is no reply to a request", () => {
-    const { send, dropped } = startRoutes(shellyRoutes());
+    const { send, dropped } = start();
     send("plug/status/rpc", { result: status });
     expect(dropped).toEqual({ unclaimed: 1 });
-  });
-
-  test("report the same for a first Shelly, and give no value for the ids", async () => {
-    const { send, incidents, dropped } = startRoutes(shellyRoutes());
-    for (const hwID of ["28a1", "28b2"])
-      send("shellies/uni/ext_temperatures", { 0: { hwID, tC: 10 } });
-    expect([incidents, dropped]).toEqual([[expect.stringContaining("28b2")], { unclaimed: 2 }]);
   });
 
   test.each([
@@ -445,12 +412,10 @@ describe("the included routes", () => {
     ["85", "C", 85],
     ["-20", "C", -20],
   ])("read a hydrometer's %s °%s as %s", async (temperature, unit, expected) => {
-    const { send, clock, kept } = startRoutes(ispindelRoutes());
+    const { send, clock, values } = start();
     for (const [part, text] of Object.entries({ temperature, temp_units: unit, gravity: "1.05" }))
       send(`ispindel/float/${part}`, text);
     clock.advance(1_000);
-    expect(await kept(ISpindelReading, ({ celsius }) => celsius)).toStrictEqual({
-      float: expected,
-    });
+    expect((await values())["ispindel/float/celsius"]).toBe(expected);
   });
 });

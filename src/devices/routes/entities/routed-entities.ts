@@ -1,17 +1,17 @@
-/** The option `devices`: presents the devices of the included routes as entities. */
+/** The option `devices`: presents Tasmota, Shelly and iSpindel devices as entities. */
 
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import { entitiesMax } from "../../discovery/limits.ts";
-import { Reading } from "../../discovery/types.ts";
-import {
-  type Family,
-  type Firmware,
-  type FirmwareMessage,
-  firmwareOf,
+import { Flag, Reading } from "../../discovery/types.ts";
+import type {
+  Family,
+  Firmware,
+  FirmwareMessage,
+  RelayState,
+  SensorReading,
 } from "../devices/firmware.ts";
 import type { HydrometerReading } from "../devices/ispindel.ts";
-import type { RelayState, SensorReading } from "../devices/neurons.ts";
-import type { Route } from "../route.ts";
+import type { IncomingRoute } from "../route-in.ts";
 import type { RouteView } from "../route-reader.ts";
 import type { RoutedKeys } from "../routed-keys.ts";
 import { hydrometerEntities, type PresentedEntity, relayEntity, sensorEntity } from "./entities.ts";
@@ -49,18 +49,15 @@ export class RoutedEntities {
     this.#requests = requests;
   }
 
-  /** Undefined for a route that is not an included one. */
-  viewOf(route: Route): RouteView | undefined {
-    const firmware = firmwareOf(route);
-    if (firmware === undefined) return undefined;
+  viewOf(firmware: Firmware, route: IncomingRoute): RouteView {
     const { family } = firmware;
     return {
       present: (values, message, isReplay) => {
         this.#requests.noteMessage(firmware, message, { hasValues: values.length > 0, isReplay });
-        // "as": these are the types of the included routes.
+        // "as": a firmware's routes return these.
         if (family === "ispindel")
           return (values as readonly HydrometerReading[]).flatMap(hydrometerEntities);
-        if (route.neuron.typeName === "Reading")
+        if (route.neuron !== Flag)
           return this.#readings(firmware, values as readonly SensorReading[], message);
         const relays = values as readonly RelayState[];
         if (!isReplay) this.#noteRelays(firmware, relays, message);

@@ -29,7 +29,6 @@ test.each([
 
 test.each([
   ["plexo.devices.SetFlag.json", "command", "note"],
-  ["plexo.devices.tasmota.SetTasmotaRelay.json", "command", "note"],
   ["dev.cellar.Alarm.json", "nobody sends", "note"],
   ["dev.cellar.Temprature.json", "nobody sends", "problem"],
 ])("without a sender, %s says %j as a %s", (about, text, tone) => {

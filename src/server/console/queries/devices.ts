@@ -7,7 +7,7 @@ import type { TypeHistory } from "../history/type-history.ts";
 import { isHuge } from "./content.ts";
 
 const entityTopic = /^plexo\.devices\.(?:Reading|Flag|Text|Entity)\.json$/;
-const commandTopic = /^plexo\.devices\.(?:\w+\.)?(?:Press|Set\w+)\.json$/;
+const commandTopic = /^plexo\.devices\.(?:Press|Set\w+)\.json$/;
 
 const names = new WeakMap<Line, { lastMs: number; name: string | undefined }>();
 

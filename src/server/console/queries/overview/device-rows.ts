@@ -7,12 +7,8 @@ import { hydrometerTopic, isDiagnostic, wordsOf } from "../fields.ts";
 import { type CardPart, type Current, fieldRow, textIn } from "./current.ts";
 import { controlOf } from "./relays.ts";
 
-interface RoutedDevice {
-  readonly id: string;
-  readonly hasOwnType: boolean;
-}
-
 const discoveredTopic = /^plexo\.devices\.(?:Reading|Flag|Text)\.json$/;
+/** Logs and recordings of 0.10 and earlier may have these types, and `hydrometerTopic`. */
 const routedTopic = /^plexo\.devices\.(tasmota|shelly)\.(Reading|Relay)\.json$/;
 const openingClass = /^(?:door|garage_door|opening|window)$/;
 /** By the first word of their names, the readings that begin and that end a device's card. */
@@ -30,17 +26,6 @@ export function entityOf({ topic, key }: OverviewRow): string | undefined {
   if (discoveredTopic.test(topic)) return key;
   const family = routedTopic.exec(topic)?.[1];
   return family && `${family}/${key}`;
-}
-
-/** The family and the name of a Tasmota, Shelly or iSpindel, and whether the row has the type of its routes. */
-export function routedDeviceOf({ topic, key = "" }: OverviewRow): RoutedDevice | undefined {
-  if (discoveredTopic.test(topic)) {
-    const id = /^(?:tasmota|shelly|ispindel)\/[^/]+/.exec(key)?.[0];
-    return id === undefined ? undefined : { id, hasOwnType: false };
-  }
-  const family = topic === hydrometerTopic ? "ispindel" : routedTopic.exec(topic)?.[1];
-  if (family === undefined) return undefined;
-  return { id: `${family}/${key.split("/", 1)[0]}`, hasOwnType: true };
 }
 
 export function isFlag({ topic }: OverviewRow): boolean {
@@ -64,7 +49,7 @@ export function devicePart(context: Context, current: Current): CardPart | undef
   const [, family, name] = routedTopic.exec(type.topic) ?? [];
   if (family === undefined) return undefined;
   const device = textIn(value, "device") ?? family;
-  const row = name === "Relay" ? relayRow(context, current, family) : sensorRow(context, current);
+  const row = name === "Relay" ? relayRow(context, current) : sensorRow(context, current);
   return { id: `${family} ${device}`, title: device, absorbs: `named ${device}`, rows: [row] };
 }
 
@@ -97,14 +82,8 @@ function discoveredPart(context: Context, current: Current): CardPart {
   return { id, title, absorbs: `named ${title}`, rows: [row] };
 }
 
-function relayRow(context: Context, current: Current, family: string): OverviewRow {
-  const device = textIn(current.value, "device") ?? "";
-  const channel = Number(memberOf(current.value, "channel"));
-  const command = { topic: `plexo.devices.${family}.SetRelay.json`, target: { device, channel } };
-  return {
-    ...memberRow(context, current, "isOn", `Relay ${channel}`),
-    ...controlOf(context, `${family}/${device}/${channel}`, command),
-  };
+function relayRow(context: Context, current: Current): OverviewRow {
+  return memberRow(context, current, "isOn", `Relay ${Number(memberOf(current.value, "channel"))}`);
 }
 
 function sensorRow(context: Context, current: Current): OverviewRow {

@@ -74,7 +74,7 @@ test.each([
 ])("a relay with the fallback %j has a switch: %s", async (fallback, ...expected) => {
   const { keep, program, query } = openOverview();
   program(0, "t", "thermostat", "running");
-  keep("plexo.devices.shelly.Relay", "plug/0", { device: "plug", channel: 0, isOn: true });
+  keep("plexo.devices.Flag", "shelly/plug/0", { name: "plug", command: "SetFlag", value: true });
   keep("plexo.devices.FallbackLease", "x", { lease: "x" }, "t");
   keep("plexo.devices.Fallback", "shelly/plug/0", { lease: "x", reason: "why", ...fallback });
   const [{ command, note, warning }] = (await query()).cards[0].rows;
@@ -224,23 +224,6 @@ test.each([
   expect(await texts()).toEqual([
     ["Tank A", `Cooling = ${shown}`],
     ["fridge", `Relay 1 = ${shown === "On" ? "Off" : "On"}`],
-  ]);
-});
-
-test("a device with both entities and routes appears once, but a tank keeps its routed key", async () => {
-  const { keep, texts } = openOverview();
-  const device = "fridge";
-  const entities = { temperature: "tasmota/fridge/DS18B20-1/Temperature" };
-  keep("dev.Tank", "A", { tank: "A", entities });
-  keep("plexo.devices.Flag", "tasmota/fridge/1", { device, name: "fridge Relay 1", value: true });
-  keep("plexo.devices.tasmota.Relay", "fridge/1", { device, channel: 1, isOn: true });
-  keep("plexo.devices.tasmota.Relay", "plug/1", { device: "plug", channel: 1, isOn: false });
-  for (const [sensor, value] of Object.entries({ "DS18B20-1": 9, "DS18B20-2": 18 }))
-    keep("plexo.devices.tasmota.Reading", `fridge/${sensor}/Temperature`, { device, value });
-  expect(await texts()).toEqual([
-    ["Tank A", "Temperature = 9"],
-    ["fridge", "Relay 1 = On"],
-    ["plug", "Relay 1 = Off"],
   ]);
 });
 

@@ -1,33 +1,28 @@
 import { describe, expect, test } from "vitest";
-import { startAdapter } from "../../../../test/support/routed.ts";
-import { routesAdapter } from "../adapter.ts";
-import { ShellyReading, ShellyRelay, shellyRoutes } from "./shelly.ts";
-import { TasmotaReading, TasmotaRelay, tasmotaRoutes } from "./tasmota.ts";
+import { startDevices } from "../../../../test/support/routed.ts";
+import { Flag, Reading } from "../../discovery/types.ts";
 
 describe.each([
   {
     family: "Tasmota",
-    neurons: [TasmotaReading, TasmotaRelay],
     online: ["tele/tank/LWT", "Online"],
     probe: ["tele/tank/SENSOR", { DS18B20: { Temperature: 4 } }],
     relay: ["stat/tank/POWER", "ON"],
   },
   {
     family: "Shelly",
-    neurons: [ShellyReading, ShellyRelay],
     online: ["tank/online", true],
     probe: ["tank/status/temperature:100", { tC: 4 }],
     relay: ["tank/status/switch:0", { output: true }],
   },
-])("the silence limit of a $family", ({ neurons, online, probe, relay }) => {
+])("the silence limit of a $family", ({ online, probe, relay }) => {
   function start() {
-    const routes = [...tasmotaRoutes(), ...shellyRoutes()];
-    const scene = startAdapter((clock) => routesAdapter(routes, clock, 100));
+    const scene = startDevices({}, 100);
     scene.replay(...online);
     scene.send(...relay);
     const after = async (ms) => {
       scene.clock.advance(ms);
-      const all = neurons.map((each) => scene.kept(each, ({ value, isOn }) => value ?? isOn));
+      const all = [Reading, Flag].map((each) => scene.kept(each, ({ value }) => value));
       return (await Promise.all(all)).flatMap((each) => Object.values(each));
     };
     return { ...scene, after };
