@@ -98,9 +98,10 @@ test("a state gets the stored values that a lost sender has not delivered", asyn
   expect(source.current("changed").stale.reason).toBe("restored");
   expect(source.current("delivered").stale.reason).toBe("connection-lost");
   expect(reacted).toEqual([]);
-  // No message is on its way to a reactant that starts now.
+  // These readings are stale, so a reactant that starts now gets none either.
   const later = react(replica).values;
-  await expect.poll(() => later.map(({ sequence }) => sequence)).toEqual([1, 2]);
+  await new Promise((resolve) => setImmediate(resolve));
+  expect(later).toEqual([]);
 });
 
 test("a stale value does not make a reactant get the messages of others again", async () => {

@@ -32,7 +32,7 @@ async function startShop() {
   const relay = await relayTo(first.url);
   const page = pageOf(`ws://${host}:${relay.address.port}`, quickly);
   const states = [page.state(Order), page.state(Order, { keys: ["1", "2"] })];
-  await expect.poll(() => states.map(shownBy)).toEqual(Array(2).fill({ 1: false, 2: false }));
+  await expect.poll(() => states.map(shownBy)).toEqual(states.map(() => ({ 1: false, 2: false })));
   relay.target = undefined;
   await first.plexus.close();
   till.withdraw(Order, "1");
@@ -44,7 +44,7 @@ test("a page drops a key that the restarted server does not have", async () => {
   relay.target = addressOf((await startReplica(url, { clients })).url);
   await expect
     .poll(() => states.map(shownBy), { timeout: 30_000 })
-    .toEqual(Array(2).fill({ 2: false }));
+    .toEqual(states.map(() => ({ 2: false })));
 });
 
 test("a page keeps its stale keys while the restarted server cannot reach NATS", async () => {
@@ -59,11 +59,11 @@ test("a page keeps its stale keys while the restarted server cannot reach NATS",
   // The server has then asked the publishers a second time.
   const askedMs = performance.now() + 8_000;
   await expect.poll(() => performance.now(), { timeout: 30_000 }).toBeGreaterThan(askedMs);
-  expect(states.map(shownBy)).toEqual(Array(2).fill({ 1: true, 2: true }));
+  expect(states.map(shownBy)).toEqual(states.map(() => ({ 1: true, 2: true })));
   broker.target = addressOf(url);
   await expect
     .poll(() => states.map(shownBy), { timeout: 40_000 })
-    .toEqual(Array(2).fill({ 2: false }));
+    .toEqual(states.map(() => ({ 2: false })));
 });
 
 test("a program on NATS takes no value of a client's backlog for fresh", async () => {

@@ -60,9 +60,8 @@ async function runCommands(pump) {
 }
 
 describe.each(Object.keys(transports))("over %s", (transport) => {
-  test.each(["`plexo/client`", "Python, `ws://`"])(
-    "a client's command runs once: %s",
-    async (way) => {
+  describe.each(["`plexo/client`", "Python, `ws://`"])("%s", (way) => {
+    test("a client's command runs once", async () => {
       const url = await transports[transport]();
       const [toPanel, toPump] = [await openRelay(), await openRelay()];
       const plexus = await open(url);
@@ -102,6 +101,6 @@ describe.each(Object.keys(transports))("over %s", (transport) => {
       await panel.transmit(Heat, a, { ...a, tank: "D" });
       await expect.poll(() => inPlexus).toEqual(["A", "B", "C", "A", "D"]);
       await expect.poll(() => inClient.toSorted()).toEqual(["A", "A", "B", "C", "D"]);
-    },
-  );
+    });
+  });
 });
