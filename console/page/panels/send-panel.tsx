@@ -103,7 +103,7 @@ interface DeviceStateProps {
 
 /** Offers the device's command, since a sent state would change only the display. */
 function DeviceState({ detail, onEdit }: DeviceStateProps): VNode {
-  const command = deviceCommandOf(detail.topic, detail.example ?? "{}");
+  const command = deviceCommandOf(detail.example ?? "{}");
   return (
     <>
       <p class="faint small send-note">Only the device reports this state.</p>

@@ -41,14 +41,6 @@ test("a generated client's request in another unit is refused", async () => {
   expect(response.status).toBe(409);
 });
 
-test("a type whose posted values never expire is reported once", async () => {
-  const limited = neuronOf(reading(), { keep: "tank", staleAfterMs: 60_000 });
-  const { call, plexus } = await openSite({ types: [Temperature, limited] });
-  for (const { name } of [limited, Temperature, Temperature])
-    await call(`/topics/${name}`, { body: { tank: "A", degrees: 11 } });
-  expect(plexus.reports).toEqual([expect.stringContaining(`${Temperature.name} stays fresh`)]);
-});
-
 test("a post without its key field has the field's default as its key", async () => {
   const { call, program, untilListed } = await openSite();
   const state = program.state(

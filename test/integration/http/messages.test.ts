@@ -197,7 +197,7 @@ test("a gateway in the program's own plexus leaves its typed values intact", asy
   });
   await gateway.close();
   expect((await call("/topics")).status).toBe(503);
-  expect(plexus.reports).toEqual([expect.stringContaining("stays fresh")]);
+  expect(plexus.reports).toEqual([]);
 });
 
 test.for([

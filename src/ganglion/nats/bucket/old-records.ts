@@ -5,12 +5,12 @@
  * entry, where no program overwrites it. Once the site has a later change, a marker replaces the old record.
  * Each step is one conditional write, so servers may be killed or race, and any of them continues.
  */
-import { headers as makeHeaders } from "@nats-io/transport-node";
 import type { ServerEntry } from "../../../core/server-store.ts";
 import { BackOff } from "../../../io/back-off.ts";
 import { background } from "../../../io/clock.ts";
 import { siteSuffix } from "../../../protocol/nats-bucket.ts";
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
+import { loadNats } from "../load-library.ts";
 import { isServerError, wrongLastSequence } from "../server-errors.ts";
 import { type Bucket, isRefusal, retryDelays } from "./bucket.ts";
 import {
@@ -138,7 +138,7 @@ export class OldRecords {
     const bucket = this.#bucket;
     const { manager } = await bucket.open();
     if (!this.#isMigrating) return;
-    const headers = makeHeaders();
+    const headers = loadNats().headers();
     for (const line of lines) {
       const end = line.indexOf(": ");
       headers.set(line.slice(0, end), line.slice(end + 2));
