@@ -214,3 +214,21 @@ test("a subscriber learns of a withdrawal that a restarted sender made before it
     expect(state.entry("A").isStale).toBe(false);
   });
 });
+
+test.each(["has sent", "has restored"])(
+  "a value that a program without a state %s stays replaced after the newer one's publisher has gone",
+  async (way) => {
+    const panel = quietPlexus({ store: await usedStore() });
+    if (way === "has sent") await panel.transmit(SetPoint, { tank: "A", celsius: 20 });
+    else panel.adapt(SetPoint);
+    const scheduler = quietPlexus({ store: await usedStore() });
+    await wire(panel, scheduler);
+    await scheduler.ready(SetPoint);
+    await scheduler.transmit(SetPoint, { tank: "A", celsius: 4 });
+    await scheduler.flush();
+    await scheduler.close();
+    const thermostat = quietPlexus();
+    await wire(panel, thermostat);
+    await untilStatus(thermostat.state(SetPoint), "A", "replaced");
+  },
+);
