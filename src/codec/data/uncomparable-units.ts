@@ -9,7 +9,20 @@ export const uncomparableUnits: string =
   "@valibot/to-json-schema, or use zod 4.2 or later instead of zod/mini";
 
 interface Part extends Members {
-  readonly _zod?: { readonly def: Members; readonly innerType?: unknown };
+  readonly _zod?: {
+    readonly def: Members;
+    readonly innerType?: unknown;
+    readonly traits?: Set<string>;
+  };
+}
+
+/** One part of `zod/mini` prevents the JSON Schema of a whole zod schema. */
+export function hasJsonSchema(schema: StandardSchemaV1): boolean {
+  const standard = schema["~standard"];
+  if (!("jsonSchema" in standard)) return false;
+  if (standard.vendor !== "zod" || !isMembers(schema)) return true;
+  const isMini = (part: Part): boolean => part._zod?.traits?.has("ZodMiniType") === true;
+  return !somePart<Part>(schema, (part) => definedIn(part).filter(isMembers), isMini);
 }
 
 /** @param readsLazyParts False while those parts may not be defined yet. */

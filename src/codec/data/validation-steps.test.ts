@@ -46,6 +46,7 @@ describe.each(Object.entries({ jsonCodec, msgpackCodec, cborCodec }))(
       ["a union of valibot", v.union([v.string(), v.tuple([inValibot])])],
       ["zod/mini", mini.object({ values: mini.optional(mini.array(inMini)) })],
       ["zod/mini's registry", mini.number().register(mini.globalRegistry, { unit: "°C" })],
+      ["zod/mini inside zod", z.object({ value: inMini })],
       ["zod inside zod/mini", mini.object({ value: z.number().meta({ unit: "°C" }) })],
     ])("are refused with %s, which exports no JSON Schema", (_name, schema) => {
       expect(() => codecOf(schema)).toThrow(UsageError);

@@ -5,6 +5,14 @@ type Draft = Record<string, unknown>;
 /** Lists a name for each value of `enum`. Code generators for other languages read it too. */
 export const namesKeyword = "x-enum-varnames";
 
+/** The text with which a release up to 0.10 has described the same schema. */
+export function withoutNames(text: string): string {
+  const schema: unknown = JSON.parse(text, (key, value: unknown) =>
+    key === namesKeyword ? undefined : value,
+  );
+  return JSON.stringify(schema, undefined, 2);
+}
+
 /** @param members The enum's object, which may also map each number back to its name. */
 export function addNames(schema: Draft, members: Readonly<Draft> | undefined): void {
   const values: unknown = schema["enum"];

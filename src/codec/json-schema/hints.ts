@@ -5,7 +5,7 @@
  */
 import { isObject } from "../../util/checks/is-object.ts";
 import { isSameData } from "./deep-equal.ts";
-import { namesKeyword } from "./enum-names.ts";
+import { namesKeyword, withoutNames } from "./enum-names.ts";
 
 export const hints = {
   /** A fallback or a coercion replaces other values, or nothing is validated. */
@@ -60,9 +60,6 @@ export function isSameVersion(one: string, other: string): boolean {
   const isInOnlyOne = (text: string): boolean => one.includes(text) !== other.includes(text);
   const ignoresNames = isInOnlyOne(namesKeyword);
   if (!ignoresNames && !isInOnlyOne(hints.refined)) return one === other;
-  const parse = (text: string): unknown =>
-    JSON.parse(text, (key, value: unknown) =>
-      ignoresNames && key === namesKeyword ? undefined : value,
-    );
+  const parse = (text: string): unknown => JSON.parse(ignoresNames ? withoutNames(text) : text);
   return isSameData(comparableFormOf(parse(one)), comparableFormOf(parse(other)));
 }

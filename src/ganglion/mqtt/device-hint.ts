@@ -10,7 +10,7 @@ import { quoted } from "../../devices/discovery/template/values.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { DeviceHost } from "./devices.ts";
 import type { MqttLink } from "./link.ts";
-import type { MqttOptions } from "./options.ts";
+import { hasLogin, type MqttOptions } from "./options.ts";
 import type { Subscriber } from "./subscription-table.ts";
 
 interface Sign {
@@ -34,16 +34,10 @@ const delayMs = 1_000;
  * A login may have an ACL, and some brokers end the connection at a forbidden subscription. A route
  * of the program's own may read the device already.
  */
-export function wantsDeviceHint({
-  discover,
-  devices,
-  user,
-  tls,
-  routes = [],
-}: MqttOptions): boolean {
+export function wantsDeviceHint(options: MqttOptions): boolean {
+  const { discover, devices, routes = [] } = options;
   if (discover === undefined || discover === false || devices === true) return false;
-  const hasLogin = (user ?? tls?.certFile) !== undefined;
-  return !hasLogin && routes.length === 0;
+  return !hasLogin(options) && routes.length === 0;
 }
 
 export class DeviceHint {

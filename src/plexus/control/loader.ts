@@ -29,6 +29,7 @@ const earlyBytesMax = 64 * 2 ** 20;
 interface SentTypes {
   readonly sent: readonly PlexusSynapse[];
   readonly hasNewSchema: (synapse: PlexusSynapse) => boolean;
+  readonly hasRecentSchema: (synapse: PlexusSynapse) => boolean;
 }
 
 /** What the loader needs from the lazily loaded module. */
@@ -161,12 +162,18 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
   }
 
   /** Lets a sender that closes describe itself to observers whose subscriptions are still in flight. */
-  #describe({ sent, hasNewSchema }: SentTypes, endsMs: number): Wait {
+  #describe({ sent, hasNewSchema, hasRecentSchema }: SentTypes, endsMs: number): Wait {
     if (sent.length === 0) return undefined;
-    const isDue = sent.some(hasNewSchema) || this.#early.size > 0 || this.#isObserverJoining;
+    const mayBeFetched = sent.some(this.#isBlind ? hasRecentSchema : hasNewSchema);
+    const isDue = mayBeFetched || this.#early.size > 0 || this.#isObserverJoining;
     const timeMs = Math.min(observersMsMax, (endsMs - systemClock.nowMs()) / 2);
     if (!isDue || timeMs <= 0) return undefined;
     return this.#awaitObservers(timeMs).catch((cause: unknown) => this.#reportFailure(cause));
+  }
+
+  /** A broker does not show its subscribers. */
+  get #isBlind(): boolean {
+    return this.#carriers.some(({ peers }) => peers === undefined);
   }
 
   get #isObserverJoining(): boolean {
@@ -187,8 +194,7 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
     timer.cancel();
     const flushMs = systemClock.nowMs() - startedMs;
     // Behind a broker, an observer subscribes when the message shows it this sender.
-    const isBlind = this.#carriers.some(({ peers }) => peers === undefined);
-    let waitMs = isBlind ? flushMs + replyMs : 0;
+    let waitMs = this.#isBlind ? flushMs + replyMs : 0;
     // Steps are counted, because a test may have stopped the clock.
     for (let leftMs = timeMs - flushMs; leftMs > 0; leftMs -= stepMs, waitMs -= stepMs) {
       // Further observers subscribe at about the same time as the first.

@@ -126,6 +126,8 @@ export interface KeptDescription {
   readonly keyField?: string | undefined;
   readonly isDurable: boolean;
   readonly staleAfterMs?: number | undefined;
+  /** @internal True for a durable type with `mismatch: "accept"`. */
+  readonly acceptsMismatch?: boolean | undefined;
   /** How many values are kept. A key counts once for each sender that has it. */
   readonly keyCount: number;
 }
@@ -307,6 +309,7 @@ export const isKeptDescription: Check = hasShape<KeptDescription>({
   keyField: optional(isText),
   isDurable: isFlag,
   staleAfterMs: optional((value) => isCount(value) && value !== 0),
+  acceptsMismatch: optional(isFlag),
   keyCount: isCount,
 });
 

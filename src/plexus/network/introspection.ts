@@ -88,6 +88,18 @@ export class Introspection {
     const nowMs = systemClock.nowMs();
     const sentMs = this.activity.of(synapse)?.sent?.firstMs ?? nowMs;
     if (nowMs > Math.min(this.#gangliaChangedMs + renewedMs, sentMs + noticedMs)) return false;
+    return this.#announcesSchemaOf(synapse);
+  };
+
+  /** Whether a type has a schema that a later subscriber may be about to fetch for the last message. */
+  readonly hasRecentSchema = (synapse: PlexusSynapse): boolean => {
+    const { sentCount, sent } = this.activity.of(synapse) ?? {};
+    const isSampled = sent !== undefined && sentCount === synapse.sentCount;
+    if (isSampled && systemClock.nowMs() > sent.lastMs + noticedMs) return false;
+    return this.#announcesSchemaOf(synapse);
+  };
+
+  #announcesSchemaOf(synapse: PlexusSynapse): boolean {
     const codec = synapse.neuron?.codec;
     try {
       return this.sources?.announcesSchemas === true && !codec?.isSecret && !!codec?.schema;
@@ -95,5 +107,5 @@ export class Introspection {
       // Some schemas can validate values, but cannot be announced.
       return false;
     }
-  };
+  }
 }

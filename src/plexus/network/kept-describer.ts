@@ -34,7 +34,9 @@ export class KeptDescriber {
     const { hasKeys, isDurable, staleAfterMs, codec } = neuron;
     const mayNameField = hasKeys && this.#announcesSchemas && codec.isSecret !== true;
     const keyField = mayNameField ? this.#keyFieldOf(neuron, cache) : undefined;
-    return { hasKeys, keyField, isDurable, staleAfterMs, keyCount };
+    const description = { hasKeys, keyField, isDurable, staleAfterMs, keyCount };
+    const acceptsMismatch = isDurable && neuron.mismatch === "accept";
+    return acceptsMismatch ? { ...description, acceptsMismatch } : description;
   }
 
   #keyFieldOf(neuron: Neuron, cache: TopicCache | undefined): string | undefined {

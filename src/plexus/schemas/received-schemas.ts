@@ -15,6 +15,8 @@ export function receiveSchema(host: CallHost, synapse: PlexusSynapse, impulse: I
   const { neuron } = synapse;
   const { schemaId: id, source } = impulse;
   if (schema === undefined || neuron === undefined || !isOtherSchema(neuron, id)) return;
+  // Its sender shows it only to the readers of its type, and repeats it for them.
+  if (host.schemas.get(id)?.isUndescribed) return;
   // Only one member of a group gets the message. The others can fetch the schema from that member.
   // A direct connection, such as that of an untrusted client, has no groups.
   const attached = host.ganglia().find(({ ganglion }) => ganglion === source);

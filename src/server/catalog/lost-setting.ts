@@ -15,7 +15,7 @@ type Reader = Pick<FollowerVersion, "schema" | "acceptsMismatch">;
 
 /**
  * Only a follower that may write the type counts, so that a read token cannot block the writers.
- * @throws {Rejection} (rejects) if each of them would refuse the value, and one has the present value.
+ * @throws {Rejection} (rejects) if each of them would refuse the value, unless all refuse the present one too.
  */
 export function checkFollowers(
   type: ServedType,
@@ -26,7 +26,10 @@ export function checkFollowers(
     ...type.runningFollowers.filter((each) =>
       clientsOf(each, value.key).some(({ mayWrite }) => mayWrite),
     ),
-    ...type.subscriberSchemas.map((schema) => ({ schema })),
+    ...type.subscribers.map(({ schema, kept }) => ({
+      schema,
+      acceptsMismatch: kept && kept.acceptsMismatch,
+    })),
   ];
   const ids = readers.map(({ schema }) => idOf(schema));
   if (ids.length === 0 || ids.includes(idOf(value.schema))) return undefined;

@@ -72,6 +72,19 @@ test("a client cannot take the setting from a plexus", async () => {
   expect(await stored()).toEqual(at(12));
 });
 
+test("a plexus that accepts any unit prevents no save", async () => {
+  const { served, via, script, follow, stored } = await openSite();
+  const thermostat = await Plexus.open(via, { name: "thermostat" });
+  onTestFinished(() => thermostat.close());
+  const options = { keep: "tank", durable: true, mismatch: "accept" };
+  await follow(thermostat, new Neuron("SetPoint", "dev.brewery", Fahrenheit.codec, options));
+  await expect
+    .poll(() => served.json("/topics"))
+    .toMatchObject([{ subscribers: expect.arrayContaining(["thermostat"]) }]);
+  await script.transmit(UpTo40, at(35));
+  expect(await stored()).toEqual(at(35));
+});
+
 test("a read-only follower, or one of several writers, only causes a warning", async () => {
   const { served, join, post, follow, stored } = await openSite();
   await follow(join(served.reader.token), UpTo30);

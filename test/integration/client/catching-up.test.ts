@@ -85,6 +85,25 @@ test.each([
   await expect.poll(() => state.fresh("A")).toEqual(reading("A", 2));
 });
 
+test("a client's handler that starts during a backlog gets its values when they turn fresh", async () => {
+  const site = await serve();
+  const { client, relay, cut, restore } = await visit(site, options);
+  const page = (await visit(site)).client;
+  await cut();
+  await client.transmit(Temperature, reading("A", 2));
+  await queueTicks(client);
+  const isHeld = new Promise((resolve) =>
+    site.plexus.react(Tick, (tick) => void (tick === 0 && resolve(relay.hold()))),
+  );
+  await restore();
+  const release = await isHeld;
+  const handled = [];
+  await page.react(Temperature, (value) => void handled.push(value), { kept: true }).ready;
+  await expect.poll(() => page.state(Temperature).entry("A")?.stale?.reason).toBe("delayed");
+  release();
+  await expect.poll(() => handled).toEqual([reading("A", 2)]);
+});
+
 test("a sleeper's queued reading turns fresh, also if it equals that of its last run", async () => {
   const site = await serve();
   const state = site.plexus.state(Expiring);

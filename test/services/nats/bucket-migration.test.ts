@@ -77,7 +77,7 @@ test("a withdrawal leaves a setting that no server has migrated yet", async () =
   const { plexus, incidents } = await startProgram(url);
   plexus.withdraw(Target, "set");
   await plexus.flush();
-  expect(incidents).toEqual([expect.stringContaining(`left the site's setting "set"`)]);
+  expect(incidents).toEqual([expect.stringContaining(`the site's setting "set"`)]);
   const states = [(await startReplica(url)).page.state(Target)];
   await expectAll(states, { ...ofProgram, set: 11, changed: 12 });
 });

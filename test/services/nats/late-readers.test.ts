@@ -269,3 +269,37 @@ test("a hidden sender's burst on a broker repeats its schema only a few times", 
   await expect.poll(() => records.length).toBe(500);
   expect(records.filter(Boolean).length).toBeLessThanOrEqual(repeatsMax);
 });
+
+test.each(["NATS", "MQTT"])(
+  "on %s, a late reader gets the last message of a sender that closes",
+  async (name) => {
+    const [url] = await networks[name]();
+    const sender = await open(url);
+    await sender.transmit(Written, { value: 1 });
+    // The sender no longer expects observers of its first message.
+    const settledMs = performance.now() + 1_000;
+    await expect.poll(() => performance.now()).toBeGreaterThan(settledMs);
+    const values = await valuesAt(await open(url));
+    await sender.transmit(Written, { value: 2 });
+    await sender.close();
+    await expect.poll(() => values).toEqual([2]);
+  },
+);
+
+test("a reader does not announce the schema of a hidden sender", async () => {
+  const [url] = await networks.NATS();
+  const [reader, sender] = [await open(url), await open(url, hidden)];
+  const values = await valuesAt(reader);
+  await sender.transmit(Written, { value: 1 });
+  await expect.poll(() => values).toEqual([1]);
+  expect(reader.internals.synapses.find(Read.name).receivedSchemas).toBeUndefined();
+});
+
+test("a reader knows its own schema as 0.10 has described it, without the names of enums", async () => {
+  const [url] = await networks.NATS();
+  const modeOf = (value) => new Neuron("Mode", "dev.brewery", jsonCodec(z.object({ value })));
+  const [Named, Unnamed] = [modeOf(z.enum({ Off: 0, On: 1 })), modeOf(z.literal([0, 1]))];
+  const values = await valuesAt(await open(url), Named);
+  await (await open(`${url}?schemaBytesMax=0`, hidden)).transmit(Unnamed, { value: 1 });
+  await expect.poll(() => values).toEqual([1]);
+});
