@@ -1,7 +1,6 @@
 /** The schemas that a plexus has met, by id. It keeps them for later readers, here and behind its transports. */
 
 import type { SchemaText } from "../codec/schema.ts";
-import type { Impulse } from "./impulse.ts";
 import {
   lengthOfSchema,
   parseSchemaRecord,
@@ -24,7 +23,10 @@ export interface KnownSchema {
 }
 
 /** The members of a message that carry its schema. */
-export type SchemaMarks = Partial<Pick<Impulse, "schemaId" | "schemaRecord">>;
+export interface SchemaMarks {
+  readonly schemaId?: string | undefined;
+  readonly schemaRecord?: string | undefined;
+}
 
 export class KnownSchemas {
   /** Called for each schema that is new to this table. */

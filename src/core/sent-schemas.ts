@@ -35,7 +35,8 @@ export class SentSchemas {
    * Whether a message must carry its schema.
    * @param from Where a forwarded message has entered this plexus.
    */
-  isDue({ schemaId }: Impulse, isRepeated: boolean, from?: object): boolean {
+  isDue(impulse: Impulse, isRepeated: boolean, from?: object): boolean {
+    const { schemaId } = impulse;
     if (schemaId === undefined) return false;
     const last = this.#byId.get(schemaId);
     if (last === undefined || (last.except !== undefined && last.except !== from)) return true;

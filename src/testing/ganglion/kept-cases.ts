@@ -33,17 +33,18 @@ export const keptCases: readonly GanglionCase[] = [
     needs: ["carriesTalk", "carriesMarks"],
     async run(world) {
       const [probe, panel] = [plexusOf(await world.peer()), plexusOf(await world.peer())];
-      const incidents: string[] = [];
-      panel.on("incident", ({ kind }) => void incidents.push(kind));
+      const isReported = new Promise<void>((resolve) => {
+        panel.on("incident", ({ kind }) => void (kind === "schema-mismatch" && resolve()));
+      });
       const [Celsius, Fahrenheit] = [temperatureIn("°C"), temperatureIn("°F")];
       const state = panel.state(Celsius);
       await state.ready;
       await probe.transmit(Celsius, 20);
       await untilChanged(state, () => state.entry() !== undefined);
       await probe.transmit(Fahrenheit, 68);
+      await isReported;
       await untilChanged(state, () => state.entry()?.isStale === true);
       assert.equal(state.entry()?.value, 20);
-      assert.ok(incidents.includes("schema-mismatch"));
       state.close();
     },
   },

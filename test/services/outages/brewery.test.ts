@@ -55,7 +55,7 @@ test("a brewery in two languages survives restarts, a bad link, a wrong unit and
   await brewery.restoreLink();
   serve = await brewery.startServe();
   brewery.addSensor("attic", startPython("pi", "sensor.py", "attic", "68", "°F"));
-  await expect.poll(() => printed(page, "stale")).toContain("attic");
+  await expect.poll(() => printed(page, "incident")).toContain("schema-mismatch");
   await expectFresh("cellar shed");
   page.writeLine("A 9");
   await expect.poll(() => printed(page, "reply")).toEqual(["A 4", "nobody", "A 9"]);

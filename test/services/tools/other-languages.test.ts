@@ -105,12 +105,13 @@ test("the page's MicroPython sensor is fresh while it sleeps, and declares its u
     const codec = jsonCodec(z.object({ tank: z.string(), celsius: z.number().meta({ unit }) }));
     const type = new Neuron("Temperature", new Namespace("dev.brewery"), codec, { keep: "tank" });
     const reader = new Plexus({ ganglia: [await openGanglion(url)] });
-    reader.on("incident", () => {});
+    const kinds = [];
+    reader.on("incident", ({ kind }) => void kinds.push(kind));
     onTestFinished(() => reader.close());
     const state = reader.state(type);
-    await expect
-      .poll(() => state.all("M"))
-      .toMatchObject([{ value: { celsius: 11.5 }, senderName: "probe-m", isStale: unit === "°F" }]);
+    const reading = { value: { celsius: 11.5 }, senderName: "probe-m", isStale: false };
+    if (unit === "°F") await expect.poll(() => kinds).toContain("schema-mismatch");
+    await expect.poll(() => state.all("M")).toMatchObject(unit === "°F" ? [] : [reading]);
   }
 });
 

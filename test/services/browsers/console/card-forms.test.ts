@@ -54,5 +54,15 @@ test("a card shows a reported problem as text, and a reader's form beside Change
   await tab.keyboard.type("50");
   await picture(tab, "card-with-a-reader-form");
   await tab.keyboard.press("Enter");
-  await expect.poll(() => display.state.fresh("A")).toMatchObject({ target: 50 });
+  await expectText(tab, ".tile", /would refuse this/);
+  expect(state.fresh("A")).toMatchObject({ target: 10 });
+
+  // Without the thermostat, the display's unit takes the setting from nobody.
+  await client.close();
+  await expect
+    .poll(async () => {
+      await (await tab.$("form.repair .go:enabled"))?.click();
+      return display.state.fresh("A");
+    })
+    .toMatchObject({ target: 50 });
 });

@@ -1,6 +1,6 @@
 /**
- * `node page.js URL`: the client of a page. It prints the rooms with a fresh reading and those with a
- * stale one, and sends a request for each input line `TANK CELSIUS`.
+ * `node page.js URL`: the client of a page. It prints the rooms with a fresh reading and the kinds of its
+ * incidents, and sends a request for each input line `TANK CELSIUS`.
  */
 import { readFileSync } from "node:fs";
 import process from "node:process";
@@ -21,10 +21,10 @@ const SetTarget = new Question(
 );
 
 const client = connect(process.argv[2], { token: readFileSync("token", "utf8").trim() });
+client.on("incident", ({ kind }) => console.log(`incident: ${kind}`));
 /** @type {Set<string>} */
 const freshRooms = new Set();
 client.state(Kept).on("change", ({ key, value, isStale }) => {
-  if (isStale) console.log(`stale: ${key}`);
   if (isStale || value === undefined) freshRooms.delete(key);
   else freshRooms.add(key);
   console.log(`fresh: ${[...freshRooms].sort().join(" ")}`);
