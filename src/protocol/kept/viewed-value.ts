@@ -69,7 +69,7 @@ export interface ArrivalDetails extends ValueDetails {
   readonly markedAgoMs?: number | undefined;
   /** True if its sender has marked it because of a newer value. */
   readonly isReplaced?: boolean | undefined;
-  /** True if it comes from a client's backlog, which may have a later change of its key. */
+  /** True if a later change in its client's queue replaces it. */
   readonly isDelayed?: boolean | undefined;
 }
 
@@ -100,7 +100,7 @@ export interface Doubts {
   readonly sender?: ViewedStaleness | undefined;
   /** Set while only old messages of its sender have arrived. That may still run, so the value is not evicted. */
   readonly unheard?: ViewedStaleness | undefined;
-  /** Set for good when the value is marked or comes from a backlog, or a later one of its sender cannot be used. */
+  /** Set for good when the value is marked or delayed, or a later one of its sender cannot be used. */
   readonly own?: ViewedStaleness | undefined;
   /** Set for good if its schema gives it another meaning, and as `delayed` while that is expected. */
   readonly mismatch?: ViewedStaleness | undefined;

@@ -50,6 +50,6 @@ function schemaIn({ notation, text, typeName, descriptorSet }: DeclaredSchema): 
 
 export interface Value extends RelayedValue {
   readonly type: DeclaredType;
-  /** True for a kept value from the client's backlog, which may have a later change of its key. */
+  /** True for a kept value that a later change in the client's queue replaces. */
   readonly isDelayed?: boolean;
 }

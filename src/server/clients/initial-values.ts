@@ -8,8 +8,8 @@ import type { Judged, StateFeed } from "./state-feed.ts";
 type Entry = SourceEntry<Uint8Array> & Partial<Pick<ViewedValue<unknown>, "doubts">>;
 
 /**
- * Sends the fresh values now. A value whose sender is still unheard after an outage, or still sends its
- * backlog, follows when it turns fresh, because the subscriber has missed its message.
+ * Sends the fresh values now. A value whose sender is still unheard after an outage follows when it turns
+ * fresh, because the subscriber has missed its message.
  * @returns A function that ends the wait for those values; undefined if there are none.
  */
 export function sendInitialValues(
@@ -21,7 +21,7 @@ export function sendInitialValues(
   const awaited = new Set<string>();
   for (const key of state.keysAmong(subscriber.keys)) {
     for (const value of state.freshOf(key)) sendKept(value, feed, subscriber);
-    for (const entry of state.source.all(key)) if (isDelayed(entry)) awaited.add(idOf(entry));
+    for (const entry of state.source.all(key)) if (isUnheard(entry)) awaited.add(idOf(entry));
   }
   if (awaited.size === 0) return undefined;
   const watch = state.source.watch((key) => {
@@ -45,14 +45,10 @@ export function sendKept(value: Judged, feed: MessageFeed, subscriber: Subscribe
   else if (incident === undefined) subscriber.miss();
 }
 
-function isDelayed({ doubts }: Entry): boolean {
-  if (doubts === undefined || doubts.sender !== undefined) return false;
-  return doubts.unheard !== undefined || doubts.own?.reason === "delayed";
+function isUnheard({ doubts }: Entry): boolean {
+  return doubts?.unheard !== undefined && doubts.sender === undefined;
 }
 
-/** A value from a backlog turns fresh with another number, but with the same change id. */
-function idOf(entry: Entry): string {
-  // "as": only the values of senders are awaited.
-  const { sender, sequence, details } = entry as ViewedValue<Uint8Array>;
-  return `${sender} ${details?.changeId ?? sequence}`;
+function idOf({ sender, sequence }: Entry): string {
+  return `${sender} ${sequence}`;
 }

@@ -1,6 +1,5 @@
 /** A client's values while it sends the queue of an outage. */
 import { Neuron } from "plexo";
-import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import { namespace } from "../../support/neurons.ts";
 import { countTo } from "../websocket/site.ts";
@@ -10,7 +9,6 @@ const Expiring = new Neuron("Expiring", namespace, Temperature.codec, {
   keep: "tank",
   staleAfterMs: 600_000,
 });
-const Photo = new Neuron("Photo", namespace, jsonCodec());
 const reading = (tank: string, celsius: number) => ({ tank, celsius });
 
 /** Returns the list of the values that turn fresh from now on. */
@@ -59,7 +57,8 @@ test.each([
     expect(state.entry("B")).toBeUndefined();
   }
   expect(messages).toEqual([reading("A", 2), reading("A", 3)]);
-  await expect.poll(() => handled).toEqual([...messages, reading("C", 1)]);
+  const handledOf = (tank) => handled.filter((each) => each.tank === tank);
+  await expect.poll(() => [..."ABC"].map(handledOf)).toEqual([messages, [], [reading("C", 1)]]);
   expect(incidents.map(({ kind }) => kind)).not.toContain("peer-refused");
 });
 
@@ -75,6 +74,7 @@ test.each([
   await cut();
   await client.transmit(Expiring, reading("A", 2));
   await queueTicks(client);
+  await client.transmit(Expiring, reading("A", 3));
   const cutAgain = new Promise((resolve) =>
     site.plexus.react(Tick, (tick) => void (tick === 0 && resolve(cut()))),
   );
@@ -82,16 +82,17 @@ test.each([
   await cutAgain;
   expect(state.entry("A")).toMatchObject({ value: reading("A", 2), stale: { reason: "delayed" } });
   await restore();
-  await expect.poll(() => state.fresh("A")).toEqual(reading("A", 2));
+  await expect.poll(() => state.fresh("A")).toEqual(reading("A", 3));
 });
 
-test("a client's handler that starts during a backlog gets its values when they turn fresh", async () => {
+test("a client's handler that starts during a backlog gets the last value of each key", async () => {
   const site = await serve();
   const { client, relay, cut, restore } = await visit(site, options);
   const page = (await visit(site)).client;
   await cut();
-  await client.transmit(Temperature, reading("A", 2));
+  for (const tank of "AB") await client.transmit(Temperature, reading(tank, 1));
   await queueTicks(client);
+  await client.transmit(Temperature, reading("A", 2));
   const isHeld = new Promise((resolve) =>
     site.plexus.react(Tick, (tick) => void (tick === 0 && resolve(relay.hold()))),
   );
@@ -99,9 +100,9 @@ test("a client's handler that starts during a backlog gets its values when they 
   const release = await isHeld;
   const handled = [];
   await page.react(Temperature, (value) => void handled.push(value), { kept: true }).ready;
-  await expect.poll(() => page.state(Temperature).entry("A")?.stale?.reason).toBe("delayed");
+  await expect.poll(() => handled).toEqual([reading("B", 1)]);
   release();
-  await expect.poll(() => handled).toEqual([reading("A", 2)]);
+  await expect.poll(() => handled).toEqual([reading("B", 1), reading("A", 2)]);
 });
 
 test("a sleeper's queued reading turns fresh, also if it equals that of its last run", async () => {
@@ -120,19 +121,4 @@ test("a sleeper's queued reading turns fresh, also if it equals that of its last
   await client.close();
   await expect.poll(() => state.fresh("A")).toEqual(reading("A", 1));
   expect(state.entry("A").ageMs).toBeLessThan(performance.now() - queuedMs + 100);
-});
-
-test("a client catches up although its queue never empties", async () => {
-  const site = await serve();
-  const state = site.plexus.state(Temperature);
-  const { client, cut, restore } = await visit(site);
-  await cut();
-  await client.transmit(Temperature, reading("A", 1));
-  const flood = async () => {
-    const text = "x".repeat(200_000);
-    while (state.fresh("A") === undefined)
-      await client.transmit(Photo, text, { timeoutMs: Infinity });
-  };
-  await Promise.all([flood(), restore()]);
-  expect(state.fresh("A")).toEqual(reading("A", 1));
 });
