@@ -1,8 +1,10 @@
 /** Decides whether a reader understands a writer whose schema differs from its own. */
+
 import { reasonOf } from "../util/text/failure-reason.ts";
 import { incomparable, tooLarge } from "./changes.ts";
 import type { Codec } from "./codec.ts";
 import { misreadingsOf } from "./compare-schemas.ts";
+import { namesKeyword, withoutNames } from "./json-schema/enum-names.ts";
 import { dataObstacleFinder } from "./json-schema/obstacle-finder.ts";
 import type {
   Obstacle,
@@ -81,4 +83,13 @@ function schemaOf({ notation, text, typeName, descriptorSet = "" }: SchemaText):
 
 function shortened(text: string): string {
   return text.length > quoteLengthMax ? `${text.slice(0, quoteLengthMax)}…` : text;
+}
+
+/**
+ * A schema as 0.10 has described it, if that differs. The values that a hidden sender of that release
+ * has stored name it by its id, and nothing else has it.
+ */
+export function storedFormOf(schema: SchemaText | undefined): SchemaText | undefined {
+  const hasNames = schema?.notation === "json-schema" && schema.text.includes(namesKeyword);
+  return hasNames ? { ...schema, text: withoutNames(schema.text) } : undefined;
 }

@@ -1,6 +1,5 @@
 /** Drives the checks of typed subscribers: finds the writer's schema, and compares it with the reader's. */
 
-import { namesKeyword, withoutNames } from "../../codec/json-schema/enum-names.ts";
 import type { SchemaText } from "../../codec/schema.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { FirstMessage, SchemaCheck, SchemaJudge } from "../../core/schema-check.ts";
@@ -24,14 +23,11 @@ export class Judge implements SchemaJudge {
       return name === undefined ? "a sender" : `the sender ${name}`;
     };
     if (sentNeuron !== undefined) table.add(id, identityOf(sentNeuron.codec).schema);
-    // Values that a hidden sender of 0.10 has stored name such a schema, and nothing else has it.
-    const own = identityOf(check.codec).schema;
-    if (own?.notation === "json-schema" && own.text.includes(namesKeyword))
-      table.add(id, { ...own, text: withoutNames(own.text) });
     // The request goes out before the code loads, because the sender may be about to exit.
     void table.find(topic, id, undefined, sender);
     // Loaded only now, because most programs never meet another schema.
-    const { judgeSchema } = await import("../../codec/schema-verdict.ts");
+    const { judgeSchema, storedFormOf } = await import("../../codec/schema-verdict.ts");
+    table.add(id, storedFormOf(identityOf(check.codec).schema));
     const compare = (schema: SchemaText): void =>
       check.handle("verdict", writer(), judgeSchema(check.codec, schema));
     const search = (): Wait => {

@@ -58,7 +58,9 @@ test.each([
   }
   expect(messages).toEqual([reading("A", 2), reading("A", 3)]);
   const handledOf = (tank) => handled.filter((each) => each.tank === tank);
-  await expect.poll(() => [..."ABC"].map(handledOf)).toEqual([messages, [], [reading("C", 1)]]);
+  await expect
+    .poll(() => ["A", "B", "C"].map(handledOf))
+    .toEqual([messages, [], [reading("C", 1)]]);
   expect(incidents.map(({ kind }) => kind)).not.toContain("peer-refused");
 });
 

@@ -220,7 +220,7 @@ test.each(["has sent", "has restored"])(
   async (way) => {
     const panel = quietPlexus({ store: await usedStore() });
     if (way === "has sent") await panel.transmit(SetPoint, { tank: "A", celsius: 20 });
-    else panel.adapt(SetPoint);
+    else await panel.adapt(SetPoint);
     const scheduler = quietPlexus({ store: await usedStore() });
     await wire(panel, scheduler);
     await scheduler.ready(SetPoint);
@@ -229,6 +229,7 @@ test.each(["has sent", "has restored"])(
     await scheduler.close();
     const thermostat = quietPlexus();
     await wire(panel, thermostat);
-    await untilStatus(thermostat.state(SetPoint), "A", "replaced");
+    const state = thermostat.state(SetPoint);
+    await expect.poll(() => state.entry("A")?.stale?.reason).toBe("replaced");
   },
 );

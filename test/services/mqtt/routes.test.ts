@@ -28,8 +28,8 @@ const { devices } = JSON.parse(readFileSync("test/golden/mqtt-devices.json", "ut
 const samples = devices.flatMap(({ messages }) => messages);
 const patience = { interval: 10 };
 
-async function startGateway({ url }, routes, devices = false) {
-  const ganglion = await openGanglion(url, { routes, devices });
+async function startGateway({ url }, routes, hasDevices = false) {
+  const ganglion = await openGanglion(url, { routes, devices: hasDevices });
   const plexus = quietPlexus({ ganglia: [ganglion] });
   await plexus.react(Temperature, () => {}).ready;
   return { ganglion, plexus };

@@ -66,14 +66,14 @@ export interface Firmware {
   };
 }
 
-interface FirmwareRouteOptions<T, Topic extends string> extends RouteInOptions<T> {
+export interface FirmwareRouteOptions<T, Topic extends string> extends RouteInOptions<T> {
   readonly readAll: (payload: unknown, captures: Captures<Topic>) => readonly T[];
 }
 
 /** Its values become entities: mostly `Reading`, and `Flag` for contacts. */
-export function sensorRoute<Topic extends string, T = SensorReading>(
+export function sensorRoute<Topic extends string>(
   topic: Topic,
-  options: FirmwareRouteOptions<NoInfer<T>, Topic>,
+  options: FirmwareRouteOptions<SensorReading, Topic>,
 ): IncomingRoute {
   return new IncomingRoute(topic, Reading, options);
 }

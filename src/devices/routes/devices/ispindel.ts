@@ -1,6 +1,8 @@
 /** The iSpindel, a floating hydrometer. */
 import { isObject } from "../../../util/checks/is-object.ts";
-import { type Firmware, sensorRoute } from "./firmware.ts";
+import { Reading } from "../../discovery/types.ts";
+import { IncomingRoute } from "../route-in.ts";
+import type { Firmware, FirmwareRouteOptions } from "./firmware.ts";
 
 /** One report of an iSpindel. A field is absent if the report lacks it. */
 export interface HydrometerReading {
@@ -21,13 +23,13 @@ const celsiusMin = -55;
 /** A value is stale after two missed reports. */
 export function ispindelFirmware(keysMax: number | undefined): Firmware {
   const topic = "ispindel/{device}/{part}";
-  const route = sensorRoute<typeof topic, HydrometerReading>(topic, {
+  const options: FirmwareRouteOptions<HydrometerReading, typeof topic> = {
     gather: "part",
     readAll: (parts, { device }) => (isObject(parts) ? reportsOf(device, parts) : []),
     staleAfterMs: ({ intervalSeconds = 900 }) => (2 * Math.max(0, intervalSeconds) + 200) * 1_000,
     keysMax,
-  });
-  return { family: "ispindel", routes: [route] };
+  };
+  return { family: "ispindel", routes: [new IncomingRoute(topic, Reading, options)] };
 }
 
 function reportsOf(device: string, parts: Readonly<Record<string, unknown>>): HydrometerReading[] {
