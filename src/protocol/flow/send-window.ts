@@ -1,0 +1,75 @@
+/**
+ * Limits the bytes in flight to what the receiver takes in one round trip and a short delay. Without
+ * it, the socket buffers hold seconds of data on a slow link, and nothing can pass them.
+ *
+ * Like BBR (draft-ietf-ccwg-bbr), it multiplies the measured delivery rate by the shortest round trip.
+ * The factor `gain` lets the window double in each round trip until the link is full.
+ */
+
+/** A sender asks for a confirmation after this share of the window. */
+const marksPerWindow = 4;
+const markBytesMax = 256 * 1024;
+const bytesMin = 32 * 1024;
+/** Before the first confirmation. A larger one would delay other messages on a slow link. */
+const bytesFirst = 256 * 1024;
+export const windowBytesMax: number = 16 * 1024 * 1024;
+const gain = 2;
+/** Covers a receiver or a sender that is busy for a moment. */
+const delayMs = 50;
+
+interface Mark {
+  readonly sentBytes: number;
+  /** What was confirmed when the mark was sent. */
+  readonly confirmedBytes: number;
+  readonly sentMs: number;
+}
+
+export class SendWindow {
+  readonly #marks: Mark[] = [];
+  #sentBytes = 0;
+  #markedBytes = 0;
+  #confirmedBytes = 0;
+  #bytesMax = bytesFirst;
+  #roundTripMs = Number.POSITIVE_INFINITY;
+
+  /** True if a further message may be sent, however long it is. */
+  get isOpen(): boolean {
+    return this.#sentBytes - this.#confirmedBytes < this.#bytesMax;
+  }
+
+  /** The bytes that are not confirmed. */
+  get bytes(): number {
+    return this.#sentBytes - this.#confirmedBytes;
+  }
+
+  /** @returns True if the sender must now call `mark`, and ask the receiver for a confirmation. */
+  sent(byteCount: number): boolean {
+    this.#sentBytes += byteCount;
+    const unmarkedBytes = this.#sentBytes - this.#markedBytes;
+    return unmarkedBytes >= markBytesMax || unmarkedBytes * marksPerWindow >= this.#bytesMax;
+  }
+
+  mark(nowMs: number): void {
+    const sentBytes = (this.#markedBytes = this.#sentBytes);
+    this.#marks.push({ sentBytes, confirmedBytes: this.#confirmedBytes, sentMs: nowMs });
+  }
+
+  /** Notes the time of another exchange on the same connection, such as its handshake. */
+  measured(roundTripMs: number): void {
+    this.#roundTripMs = Math.min(this.#roundTripMs, roundTripMs);
+  }
+
+  /** The receiver has taken everything up to the oldest mark. */
+  confirm(nowMs: number): void {
+    const mark = this.#marks.shift();
+    if (mark === undefined) return;
+    const tookMs = Math.max(1, nowMs - mark.sentMs);
+    this.measured(tookMs);
+    this.#confirmedBytes = mark.sentBytes;
+    const bytesPerMs = (mark.sentBytes - mark.confirmedBytes) / tookMs;
+    const spanMs = gain * this.#roundTripMs + delayMs;
+    // A quick confirmation of few bytes shows only that the sender had little to send.
+    const least = tookMs <= spanMs ? this.#bytesMax : bytesMin;
+    this.#bytesMax = Math.min(windowBytesMax, Math.max(least, bytesPerMs * spanMs));
+  }
+}
