@@ -34,7 +34,8 @@ export class SendWindow {
 
   /** True if a further message may be sent, however long it is. */
   get isOpen(): boolean {
-    return this.#sentBytes - this.#confirmedBytes < this.#bytesMax;
+    // After the window has shrunk, no confirmation may be due.
+    return this.#sentBytes - this.#confirmedBytes < this.#bytesMax || this.#marks.length === 0;
   }
 
   /** The bytes that are not confirmed. */
@@ -59,17 +60,24 @@ export class SendWindow {
     this.#roundTripMs = Math.min(this.#roundTripMs, roundTripMs);
   }
 
-  /** The receiver has taken everything up to the oldest mark. */
-  confirm(nowMs: number): void {
+  /**
+   * The receiver has taken everything up to the oldest mark.
+   * @returns True if the link has just become empty, so that a further mark would measure its round trip.
+   */
+  confirm(nowMs: number): boolean {
     const mark = this.#marks.shift();
-    if (mark === undefined) return;
+    if (mark === undefined) return false;
     const tookMs = Math.max(1, nowMs - mark.sentMs);
+    const byteCount = mark.sentBytes - mark.confirmedBytes;
     this.measured(tookMs);
+    // So few bytes hardly delay a mark: the route has become longer, or others fill its queues.
+    if (byteCount <= 1.25 * bytesMin) this.#roundTripMs += (tookMs - this.#roundTripMs) / 4;
     this.#confirmedBytes = mark.sentBytes;
-    const bytesPerMs = (mark.sentBytes - mark.confirmedBytes) / tookMs;
+    if (byteCount === 0) return false;
     const spanMs = gain * this.#roundTripMs + delayMs;
     // A quick confirmation of few bytes shows only that the sender had little to send.
     const least = tookMs <= spanMs ? this.#bytesMax : bytesMin;
-    this.#bytesMax = Math.min(windowBytesMax, Math.max(least, bytesPerMs * spanMs));
+    this.#bytesMax = Math.min(windowBytesMax, Math.max(least, (byteCount / tookMs) * spanMs));
+    return this.bytes === 0;
   }
 }
