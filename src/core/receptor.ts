@@ -14,6 +14,7 @@ import { noRoomError, type Role, roles } from "./delivery.ts";
 import type { Impulse } from "./impulse.ts";
 import type { DropReason } from "./incident.ts";
 import type { Neuron } from "./neuron.ts";
+import { noteObstacle } from "./obstacle.ts";
 import {
   BoundedQueue,
   type CompleteQueueOptions,
@@ -177,7 +178,10 @@ export class Receptor {
     impulse.receipt?.hold(this.#concurrency);
     const byteCount = impulse.heldByteCount;
     const context = captureContext();
-    return this.#queue.offer({ input, impulse, recorder, byteCount, context }, patience);
+    const wait = this.#queue.offer({ input, impulse, recorder, byteCount, context }, patience);
+    // The handler of a pattern must get its topics in order, so none of them may pass.
+    if (wait !== undefined && this.pattern === undefined) noteObstacle(impulse, "handler");
+    return wait;
   }
 
   /** True once the receptor accepts no more messages. */

@@ -83,7 +83,8 @@ export function patienceOf(
   if (idempotencyKey !== undefined) checkKey(idempotencyKey);
   // By default, a job outlasts an outage, instead of using up its attempts.
   const confirmTimeoutMs = confirm === true ? timeoutMs : options.timeoutMs;
-  return { timeoutMs, signal, confirm, confirmTimeoutMs, idempotencyKey };
+  const isDeadline = options.timeoutMs !== undefined;
+  return { timeoutMs, signal, confirm, confirmTimeoutMs, idempotencyKey, isDeadline };
 }
 
 /** An empty key is mostly a missing one, and would make all such messages duplicates. */

@@ -7,7 +7,6 @@
 
 import type { ArrivalMetadata, Impulse } from "../core/impulse.ts";
 import { arrivedLabel } from "../core/impulse-id.ts";
-import { closeWithin } from "../core/linger.ts";
 import { fieldsOf, metadataOf, withSchemaOf } from "../core/metadata-fields.ts";
 import type { Neuron } from "../core/neuron.ts";
 import { type Patience, type QueueOptions, queueOptionTable } from "../core/queue.ts";
@@ -327,7 +326,7 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
   }
 
   protected override async shut(endsMs: number): Promise<void> {
-    await closeWithin(endsMs, async (lingerOver) => {
+    await this.linger(endsMs, async (lingerOver) => {
       await Promise.race([this.#allSent(), lingerOver]);
       this.#control.outbox.close();
       this.#outbox.close(new ClosedError("the ganglion was closed while the message waited"));

@@ -10,13 +10,15 @@ export interface GanglionOptions extends FilterOptions {
   /** Appears in incidents. Default: the kind of ganglion and its address. */
   readonly name?: string | undefined;
   /**
-   * How long `transmit` waits for room in a queue with policy `block`. If you transmit on a plexus,
-   * the plexus's value applies to all its ganglia. Default: 10,000 ms.
+   * How long `transmit` waits for room in a queue with policy `block`; in a send queue, without
+   * progress. If you transmit on a plexus, the plexus's value applies to all its ganglia. Default:
+   * 10,000 ms.
    */
   readonly sendTimeoutMs?: number | undefined;
   /**
-   * How long `close()` keeps sending queued messages and calling reactants. A value given to a
-   * plexus also applies when the plexus closes its ganglia. Default: 2,000 ms.
+   * The deadline for `close()` to send queued messages and call reactants. A value given to a plexus
+   * also applies when the plexus closes its ganglia. Default: 2,000 ms, and longer while peers take
+   * messages or request handlers run.
    */
   readonly lingerMs?: number | undefined;
   /**

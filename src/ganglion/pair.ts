@@ -9,7 +9,7 @@
 
 import type { ArrivalMetadata, Impulse } from "../core/impulse.ts";
 import { pairTakenReason } from "../core/incident.ts";
-import { closeWithin } from "../core/linger.ts";
+import type { Sending } from "../core/linger.ts";
 import { metadataOf } from "../core/metadata-fields.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
@@ -44,9 +44,8 @@ import { withIdleTimeout } from "./wire/idle-timeout.ts";
 import type { WireLink } from "./wire/link.ts";
 import { NumberedSynapses } from "./wire/numbered-synapses.ts";
 import { Outbox } from "./wire/outbox.ts";
-import { QueueGrowth } from "./wire/queue-growth.ts";
 import { RepeatedFailureFilter } from "./wire/repeated-failure-filter.ts";
-import { growingQueueIncident, stallMsDefault } from "./wire/slow-subscribers.ts";
+import { sendingTo } from "./wire/sending.ts";
 import { SocketGanglion } from "./wire/socket-ganglion.ts";
 import { UndeliveredFrames } from "./wire/undelivered-frames.ts";
 
@@ -112,7 +111,6 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.#connectionOptions = this.connectionOptions("PAIR", options, more);
     const { queue, queueBytesMax = queueBytesMaxDefault } = options;
     this.#outbox = new Outbox(`send queue of ${this.name}`, queue, queueBytesMax);
-    this.#outbox.growth = new QueueGrowth(stallMsDefault, () => this.#reportGrowth());
     const owner: PeerSlotOwner = {
       activated: (link) => this.#connected(link),
       vacated: () => this.#disconnected(),
@@ -196,13 +194,6 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     return undefined;
   }
 
-  #reportGrowth(): void {
-    const link = this.#consumer;
-    const incident = link && growingQueueIncident(this.#outbox, link);
-    if (incident !== undefined)
-      this.incidents.dispatch({ ...incident, ganglion: this.name }, false);
-  }
-
   protected override checkSize(synapse: PairSynapse, byteCount: number): void {
     const bytesMax = this.messageBytesMax - envelopeBytesMax - synapse.topicBytes.length;
     if (byteCount > bytesMax) {
@@ -228,11 +219,12 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
       admissionRequested: () => this.#admissionRequested(link),
       ready: () => this.#handshakeDone(link),
       writable: () => this.#outbox.flush(),
-      progressed: (takenCount, roomBytes) => this.#outbox.advance(takenCount, roomBytes),
+      progressed: () => link === this.#consumer && this.#outbox.progressed(),
+      held: (topic, isHeld) => link === this.#consumer && this.#outbox.hold(topic, isHeld),
       arrived: (envelope) => this.#arrived(envelope, link),
       arrivedCompact: (message) =>
         this.#firstUse.hasBegun
-          ? this.arrivedNumbered(message, synapses)
+          ? this.arrivedNumbered(message, synapses, link)
           : this.#arrivedEarly(message, link, message.fields && metadataOf(message.fields)),
       numberTopic: ({ topicBytes }, { label }) => this.#numbering.add(topicBytes, label),
       malformed: (cause) => this.malformed(cause, link),
@@ -455,10 +447,16 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     return this.pauses.probing() === undefined && this.receivers() >= receivers;
   }
 
+  /** @internal */
+  protected override sending(): Sending {
+    const link = this.#consumer;
+    return sendingTo(link === undefined ? [] : [{ link, outbox: this.#outbox }]);
+  }
+
   protected override async shut(endsMs: number): Promise<void> {
     this.#firstUse.begin();
     await this.opening.settled();
-    await closeWithin(endsMs, async (lingerOver) => {
+    await this.linger(endsMs, async (lingerOver) => {
       await Promise.race([this.#outbox.empty(), lingerOver]);
       this.#isShut = true;
       this.#outbox.close(new ClosedError("the pair was closed while the message waited"));

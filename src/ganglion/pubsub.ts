@@ -83,7 +83,7 @@ export class PubSubGanglion extends PublishingGanglion {
       },
       arrivedCompact: (link, message) => {
         this.#lastLink = link;
-        return this.arrivedNumbered(message, link.synapses);
+        return this.arrivedNumbered(message, link.synapses, link);
       },
       malformed: (cause, link) => this.malformed(cause, link),
       failed: (cause, place) => this.connectionFailed(cause, place),
@@ -209,7 +209,7 @@ export class PubSubGanglion extends PublishingGanglion {
   protected override async shut(endsMs: number): Promise<void> {
     await this.opening.settled();
     for (const synapse of this.synapses.values()) synapse.reportUnclaimed();
-    await closeWithin(endsMs, async (lingerOver) => {
+    await this.linger(endsMs, async (lingerOver) => {
       const ends = [this.publisher, this.#remotePublishers];
       await Promise.all(ends.map((end) => end.close(endsMs, lingerOver)));
     });

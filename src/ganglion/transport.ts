@@ -4,6 +4,7 @@ import type { CarrierHost } from "../core/call-carrier.ts";
 import type { FlushOptions } from "../core/ganglion.ts";
 import { type ArrivalMetadata, Impulse } from "../core/impulse.ts";
 import { type Label, Origin } from "../core/impulse-id.ts";
+import { closeWithin, type Sending } from "../core/linger.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
 import { identityOf } from "../core/schema-identity.ts";
@@ -12,6 +13,7 @@ import { SentSchemas } from "../core/sent-schemas.ts";
 import { Synapse } from "../core/synapse.ts";
 import type { Talk } from "../core/talk.ts";
 import { isPattern, type TopicPattern, TopicSet } from "../core/topic.ts";
+import { yieldIfDue } from "../io/long-tick.ts";
 import { headsFor, isCopy, roleOnly } from "../protocol/requests/call-mark.ts";
 import { ClosedError, PeerError } from "../util/errors.ts";
 import { Utf8Writer } from "../util/text/utf8-writer.ts";
@@ -19,6 +21,7 @@ import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { GanglionBase } from "./base.ts";
 import { Opening } from "./opening.ts";
 import { UnsentMessages } from "./unsent-messages.ts";
+import { TopicBacklogs, type Upstream } from "./wire/topic-backlogs.ts";
 
 /** A transport's per-topic state, including the topic's bytes and whether the plexus subscribes. */
 export class WireSynapse extends Synapse {
@@ -63,6 +66,7 @@ export abstract class TransportGanglion<
   /** True once it has sent a schema that it repeats only for a new reader. */
   #sendsSchemasOnce = false;
   readonly #wantedByPlexus = new TopicSet();
+  readonly #backlogs = new TopicBacklogs<S>((synapse, impulse) => this.#receive(synapse, impulse));
   readonly #unsent = new UnsentMessages({
     queuedTopics: () =>
       [...this.synapses.values()]
@@ -115,6 +119,32 @@ export abstract class TransportGanglion<
     succeeded();
   }
 
+  /**
+   * @internal Like `closeWithin`. Unless the user has given `lingerMs`, the time lasts while the peers
+   * take the remaining messages.
+   */
+  protected linger(
+    endsMs: number,
+    close: (lingerOver: Promise<void>) => Promise<void>,
+  ): Promise<void> {
+    return closeWithin(endsMs, close, this.isLingerFixed ? undefined : () => this.sending());
+  }
+
+  /** @internal */
+  protected sending(): Sending {
+    let progress = 0;
+    for (const { outboxDepth } of this.synapses.values()) progress += outboxDepth;
+    return { progress, isAwaited: false };
+  }
+
+  /** @internal */
+  protected override async deliverRest(endsMs: number): Promise<void> {
+    const delivered = this.#backlogs.delivered();
+    if (delivered === undefined) return;
+    await closeWithin(endsMs, (lingerOver) => Promise.race([delivered, lingerOver]));
+    this.#backlogs.close();
+  }
+
   /** @internal */
   protected override closeFinished(): void {
     this.#unsent.end();
@@ -123,7 +153,7 @@ export abstract class TransportGanglion<
   protected override conduct(synapse: S, impulse: Impulse, patience: Patience): Wait {
     impulse.label = this.#origin.label(synapse.sequence++);
     this.addSchemaIfDue(synapse, impulse);
-    return this.#send(synapse, impulse, patience);
+    return this.#send(synapse, impulse, patience) ?? yieldIfDue();
   }
 
   /** @internal For a message that no plexus has routed, and that therefore lacks its schema. */
@@ -193,6 +223,7 @@ export abstract class TransportGanglion<
 
   /**
    * Delivers an incoming message.
+   * @param from If given, a full handler holds back only its own topic.
    * @returns A promise if a receiver's queue is full. Deliver nothing more until it settles.
    */
   protected arrived(
@@ -200,6 +231,7 @@ export abstract class TransportGanglion<
     bytes: Uint8Array,
     label: Label | undefined,
     notes?: ArrivalMetadata,
+    from?: Upstream,
   ): Wait {
     const synapse = this.synapseForArrival(topic);
     if (typeof synapse === "string") {
@@ -209,7 +241,7 @@ export abstract class TransportGanglion<
       this.droppedElsewhere(synapse, topic);
       return undefined;
     }
-    return this.arrivedAt(synapse, bytes, label, notes);
+    return this.arrivedAt(synapse, bytes, label, notes, from);
   }
 
   /** Like `arrived`, for a known synapse. */
@@ -218,6 +250,7 @@ export abstract class TransportGanglion<
     bytes: Uint8Array,
     label: Label | undefined,
     notes?: ArrivalMetadata,
+    from?: Upstream,
   ): Wait {
     if (notes?.call !== undefined) {
       if (this.framesIn(notes.call).length > 0) return undefined;
@@ -225,12 +258,20 @@ export abstract class TransportGanglion<
     }
     synapse.received += 1;
     synapse.bytesReceived += bytes.length;
+    const isBacklogged = from !== undefined && this.#backlogs.has(synapse);
+    // A view would keep the whole receive buffer in memory.
+    if (isBacklogged && 2 * bytes.length < bytes.buffer.byteLength) bytes = bytes.slice();
     const impulse = Impulse.ofBytes(synapse.neuron ?? synapse.topic, bytes, this, label, notes);
     if (notes?.staysInProcess === true) impulse.keepInProcess();
-    const wait = this.#dispatch(synapse, impulse);
-    // The queue that refused the message has counted the drop, and there is no local sender to
-    // notify.
-    return wait?.catch(() => {});
+    if (isBacklogged) return this.#backlogs.add(synapse, impulse, from);
+    const wait = this.#receive(synapse, impulse);
+    if (wait === undefined || from === undefined) return wait;
+    return this.#backlogs.blocked(synapse, impulse, wait);
+  }
+
+  /** The queue that refuses the message counts the drop, and there is no local sender to notify. */
+  #receive(synapse: S, impulse: Impulse): Wait {
+    return this.#dispatch(synapse, impulse)?.catch(() => {});
   }
 
   /**

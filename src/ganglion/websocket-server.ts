@@ -6,7 +6,7 @@
 import { type ArrivalMetadata, Impulse } from "../core/impulse.ts";
 import { hopsMax, type Label, Origin, textOfOrigin } from "../core/impulse-id.ts";
 import { failureIncident } from "../core/incident.ts";
-import { closeWithin } from "../core/linger.ts";
+import { closeWithin, type Sending } from "../core/linger.ts";
 import { metadataOf } from "../core/metadata-fields.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
@@ -41,6 +41,7 @@ import {
   type WebSocketServerOptions,
 } from "./websocket/server-options.ts";
 import { Sessions } from "./websocket/sessions.ts";
+import { sendingTo } from "./wire/sending.ts";
 import { SlowSubscribers } from "./wire/slow-subscribers.ts";
 
 export type { TcpAddress } from "../io/address.ts";
@@ -78,7 +79,7 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
   readonly #admission: Admission<User>;
   readonly #sessions: Sessions<User>;
   readonly #senders = new Senders<User>();
-  readonly #forwardPatience: Patience = { timeoutMs: this.sendTimeoutMs, isForwarded: true };
+  readonly #forwardPatience: Patience = { timeoutMs: this.sendTimeoutMs };
   readonly #slow: SlowSubscribers<ClientSession<User>, WireSynapse> = new SlowSubscribers({
     subscribers: () => this.#sessions.all,
     stateOf: ({ link, remote, isWatcher }) => ({
@@ -288,7 +289,8 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
     if (from.ids && metadata?.changeId) metadata = { ...metadata, changeId: undefined };
     if (metadata?.call !== undefined) metadata = { ...metadata, call: roleOnly(metadata.call) };
     const synapse = this.synapseForArrival(topic);
-    if (typeof synapse === "string") return this.arrived(topic, payload, label, metadata);
+    if (typeof synapse === "string")
+      return this.arrived(topic, payload, label, metadata, from.link);
     const others = this.#subscribersOf(topic, synapse);
     let forwarded: Wait;
     if (others.some((each) => each !== from) && label.hops < hopsMax) {
@@ -306,7 +308,7 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
         return forwarded;
       }
     }
-    return joinWaits(this.arrivedAt(synapse, payload, label, metadata), forwarded);
+    return joinWaits(this.arrivedAt(synapse, payload, label, metadata, from.link), forwarded);
   }
 
   protected override wantsUnknown(topic: string): boolean {
@@ -405,6 +407,12 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
     return this.#sessions.flushed(signal);
   }
 
+  /** @internal An untrusted client does not prolong the close. */
+  protected override sending(): Sending {
+    const trusted = this.#sessions.connected.filter(({ grant }) => grant.isTrusted);
+    return sendingTo(trusted.map(({ link }) => ({ link, outbox: link.outbox })));
+  }
+
   protected override async shut(endsMs: number): Promise<void> {
     await this.opening.settled();
     const recovering = this.#sessions.recovering();
@@ -412,7 +420,7 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
       await closeWithin(endsMs, (over) => Promise.race([recovering, over]));
     this.#listener.close();
     this.#admission.close();
-    await closeWithin(endsMs, async (lingerOver) => {
+    await this.linger(endsMs, async (lingerOver) => {
       await Promise.all(
         this.#sessions.all.map((session) => this.#closeSession(session, lingerOver)),
       );

@@ -7,7 +7,7 @@ import type { CallCarrier } from "../core/call-carrier.ts";
 import type { Impulse } from "../core/impulse.ts";
 import { Origin } from "../core/impulse-id.ts";
 import { dropIncident, failureIncident } from "../core/incident.ts";
-import { closeWithin } from "../core/linger.ts";
+import type { Sending } from "../core/linger.ts";
 import { metadataOf } from "../core/metadata-fields.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
@@ -45,6 +45,7 @@ import {
   checkWebSocketOptions,
   type WebSocketOptions,
 } from "./websocket/options.ts";
+import { sendingTo } from "./wire/sending.ts";
 
 export type { ConnectionStatus, WebSocketOptions } from "./websocket/options.ts";
 
@@ -326,6 +327,7 @@ export class WebSocketGanglion extends TransportGanglion {
     const { isNode, droppedCount = 0, synced } = notice;
     this.#cover.noticeReceived(notice);
     const link = this.#link;
+    link.flowNoticeReceived(notice);
     if (synced !== undefined) this.#synced.reached(synced);
     if (isNode !== undefined && isNode !== (link.nodeId !== undefined)) {
       link.nodeId = isNode ? link.peerId : undefined;
@@ -357,7 +359,8 @@ export class WebSocketGanglion extends TransportGanglion {
 
   #arrived({ topic, label, fields, payload }: SessionMessage): Wait {
     try {
-      return this.arrived(topic, payload, label, fields && metadataOf(decodeFields(fields)));
+      const metadata = fields && metadataOf(decodeFields(fields));
+      return this.arrived(topic, payload, label, metadata, this.#link);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
       this.droppedElsewhere("malformed", undefined, cause);
@@ -457,9 +460,17 @@ export class WebSocketGanglion extends TransportGanglion {
     await Promise.race([flushed, refused.then(() => (isDone ? flushed : this.checkSends()))]);
   }
 
+  /** @internal */
+  protected override sending(): Sending {
+    const link = this.#link;
+    return sendingTo(
+      link.socket === undefined && !this.#isOpening ? [] : [{ link, outbox: link.outbox }],
+    );
+  }
+
   protected override async shut(endsMs: number): Promise<void> {
     const link = this.#link;
-    await closeWithin(endsMs, async (lingerOver) => {
+    await this.linger(endsMs, async (lingerOver) => {
       const sent = link.outbox.empty().then(() => this.flushed(undefined));
       const refused = this.untilReady(() => /refused|closed/.test(this.#state));
       await Promise.race([sent.catch(() => {}), refused, lingerOver]);

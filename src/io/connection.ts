@@ -161,9 +161,10 @@ export class Connection {
   /**
    * Stops delivering frames, even in the middle of a chunk, and stops reading the socket. If the
    * peer ends its stream meanwhile, all frames already read are still delivered.
+   * @param holdsReplies See `Session.pause`.
    */
-  pause(): void {
-    this.#session.pause();
+  pause(holdsReplies = false): void {
+    this.#session.pause(holdsReplies);
     this.#updateReading();
     this.#setAlarm();
   }
@@ -272,7 +273,7 @@ export class Connection {
       ping: (context) => this.#sink.ping(context),
       pong: (context) => this.#sink.pong(context),
       talk: (message) => this.#sink.talk?.(message),
-      held: (isHeld) => this.#sink.held?.(isHeld),
+      flow: (name, data) => this.#sink.flow?.(name, data),
       command: (name, data) => this.#sink.command?.(name, data),
     };
   }

@@ -18,12 +18,10 @@ import { addSchemaIfDue } from "./schemas/schemas-ahead.ts";
 export class Forwarder {
   readonly #host: PlexusHost;
   readonly #ganglia: AttachedGanglia;
-  readonly #forwardPatience: Patience;
 
   constructor(host: PlexusHost, ganglia: AttachedGanglia) {
     this.#host = host;
     this.#ganglia = ganglia;
-    this.#forwardPatience = { ...host.patience, isForwarded: true };
   }
 
   /** Passes a message to every network that can carry it, except the one that it came from. */
@@ -69,7 +67,7 @@ export class Forwarder {
         : patience;
       const each = isOurs
         ? attached.transmit(impulse, history?.patienceAt(attached, own) ?? own, synapse)
-        : attached.forward(impulse, this.#forwardPatience, synapse);
+        : attached.forward(impulse, this.#host.patience, synapse);
       if (each !== undefined) {
         wait = joinWaits(wait, each);
         // A refused message has not taken the schema anywhere.

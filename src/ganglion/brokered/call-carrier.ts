@@ -13,7 +13,7 @@ import {
   withCallMark,
 } from "../../core/call-carrier.ts";
 import type { ArrivalMetadata, Impulse } from "../../core/impulse.ts";
-import { callKinds, isOrderedFrame } from "../../protocol/requests/call-kinds.ts";
+import { callKinds, isOrderedFrame, isResponderFrame } from "../../protocol/requests/call-kinds.ts";
 import {
   type CallTarget,
   callRoles,
@@ -107,12 +107,6 @@ export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrie
     return this.#parts.link.isConnected;
   }
 
-  overtakes(_peer: string, sinceMs: number): boolean {
-    const { outbox, hasStream } = this.#parts;
-    // A stream promises no order across types, and its messages also wait for other reasons.
-    return !hasStream && outbox.hasBurstSince(sinceMs) && this.reaches();
-  }
-
   check(frame: OutgoingFrame): void {
     if (frame.impulse !== undefined) this.#parts.host.checkSize(frame.impulse);
     const bytesMax = this.#parts.link.messageBytesMax - overheadOf(frame);
@@ -136,14 +130,17 @@ export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrie
   }
 
   send(frame: OutgoingFrame): Wait {
-    const { host, control, outbox } = this.#parts;
+    const { host, control, outbox, hasStream } = this.#parts;
     const { peer, topic, head, impulse } = frame;
     if (impulse !== undefined) host.sent(impulse);
     if (impulse !== undefined && head[0] === callKinds.request) return this.#add(frame, impulse);
     this.#flush();
     if (head[0] === callKinds.hello) this.direct?.beforeHello(head, peer);
     if (isOrderedFrame(head)) return outbox.after(() => void control.say(topic, head, peer), 0);
-    return control.say(topic, impulse ? joinBytes(head, impulse.bytes) : head, peer);
+    const message = impulse ? joinBytes(head, impulse.bytes) : head;
+    const say = (): Wait => control.say(topic, message, peer);
+    // A stream promises no order across types, and its messages also wait for other reasons.
+    return isResponderFrame(head) && !hasStream ? outbox.reply(say, message.length) : say();
   }
 
   /** Always publishes a copy of a reply: the server does not report whether it has subscribers. */

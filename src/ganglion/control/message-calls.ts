@@ -11,7 +11,7 @@ import {
 } from "../../core/call-carrier.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import type { Label } from "../../core/impulse-id.ts";
-import { isOrderedFrame } from "../../protocol/requests/call-kinds.ts";
+import { isOrderedFrame, isResponderFrame } from "../../protocol/requests/call-kinds.ts";
 import { encodeCallMark, signedHead } from "../../protocol/requests/call-mark.ts";
 import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
@@ -46,10 +46,6 @@ export class MessageCalls implements CallCarrier {
     return true;
   }
 
-  overtakes(_peer: string, sinceMs: number): boolean {
-    return this.#parts.messages.hasBurstSince(sinceMs);
-  }
-
   check({ impulse }: OutgoingFrame): void {
     if (impulse !== undefined) this.#parts.host.checkSize(impulse);
   }
@@ -57,8 +53,11 @@ export class MessageCalls implements CallCarrier {
   send(frame: OutgoingFrame): Wait {
     const { carrier, messages, control } = this.#parts;
     const [synapse, impulse] = this.#envelopeOf(frame);
-    const outbox = isOrderedFrame(frame.head) ? messages : control;
-    return outbox.after(() => carrier.carry(synapse, impulse), impulse.bytes.length);
+    const { length } = impulse.bytes;
+    const carry = (): void => carrier.carry(synapse, impulse);
+    if (isOrderedFrame(frame.head)) return messages.after(carry, length);
+    const send = (): Wait => control.after(carry, length);
+    return isResponderFrame(frame.head) ? messages.reply(send, length) : send();
   }
 
   received(impulse: Impulse): Wait {

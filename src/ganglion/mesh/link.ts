@@ -5,7 +5,6 @@ import { CompactReader } from "../../protocol/compact/reader.ts";
 import { decodeGossip, encodeGossip, type Gossip } from "../../protocol/mesh/gossip.ts";
 import type { Span } from "../../protocol/span.ts";
 import { encodeCommand } from "../../protocol/zmtp/command.ts";
-import { PeerError } from "../../util/errors.ts";
 import { SubscriberLink, type SubscriberLinkOwner } from "../pubsub/subscriber-link.ts";
 import type { PubSubSynapse } from "../pubsub/synapse.ts";
 import { FlushWaiters } from "../wire/flush-waiters.ts";
@@ -16,9 +15,6 @@ export interface MeshLinkOwner extends SubscriberLinkOwner, CompactReceiver<Mesh
   gossipReceived(gossip: Gossip): void;
 }
 
-/** How many bytes of subscriptions and gossip a peer may leave unread. */
-const unreadBytesMax = 16 * 1024 * 1024;
-
 export class MeshLink extends SubscriberLink {
   /** The synapses of the topics that the peer has numbered. */
   readonly synapses: NumberedSynapses<PubSubSynapse> = new NumberedSynapses();
@@ -26,9 +22,8 @@ export class MeshLink extends SubscriberLink {
   readonly #message = new CompactReader();
   readonly #syncs: FlushWaiters = new FlushWaiters(() => {
     this.#syncs.sent();
-    this.#send(encodeCommand("SYNC", new Uint8Array(0)));
+    this.sendCommand(encodeCommand("SYNC", new Uint8Array(0)));
   });
-  #unreadBytes = 0;
 
   constructor(connection: Connection, owner: MeshLinkOwner) {
     super(connection, owner);
@@ -37,7 +32,7 @@ export class MeshLink extends SubscriberLink {
   }
 
   sendSubscription(prefix: Uint8Array, isWanted: boolean): void {
-    this.#send(encodeCommand(isWanted ? "SUBSCRIBE" : "CANCEL", prefix));
+    this.sendCommand(encodeCommand(isWanted ? "SUBSCRIBE" : "CANCEL", prefix));
   }
 
   /** Resolves when the peer has the subscriptions. Unlike a PING, this does not wait for its reactants. */
@@ -46,21 +41,7 @@ export class MeshLink extends SubscriberLink {
   }
 
   sendGossip(gossip: Gossip): void {
-    this.#send(encodeCommand("PEERS", encodeGossip(gossip)));
-  }
-
-  #send(command: Uint8Array): void {
-    if (!this.supportsControl || this.output.closed) return;
-    this.#unreadBytes = this.output.writable ? 0 : this.#unreadBytes + command.length;
-    if (this.#unreadBytes <= unreadBytesMax) this.output.append(command);
-    else
-      this.giveUp(new PeerError(`it does not read: over ${unreadBytesMax} bytes of commands wait`));
-  }
-
-  /** A slow reactant must not hold back the peer's subscriptions. */
-  protected override pauseUntil(wait: Promise<void>): void {
-    super.pauseUntil(wait);
-    this.readAhead();
+    this.sendCommand(encodeCommand("PEERS", encodeGossip(gossip)));
   }
 
   // Called by the connection.
@@ -68,7 +49,7 @@ export class MeshLink extends SubscriberLink {
   command(name: string, data: Uint8Array): void {
     if (name === "SUBSCRIBE") this.subscribe(data);
     else if (name === "CANCEL") this.cancel(data);
-    else if (name === "SYNC") this.#send(encodeCommand("SYNCED", new Uint8Array(0)));
+    else if (name === "SYNC") this.sendCommand(encodeCommand("SYNCED", new Uint8Array(0)));
     else if (name === "SYNCED") this.#syncs.answered();
     else if (name === "PEERS") this.#owner.gossipReceived(decodeGossip(data));
   }

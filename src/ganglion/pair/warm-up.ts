@@ -81,7 +81,7 @@ class InMemoryPair extends SocketGanglion<PairSynapse> {
       controlReceived: () => undefined,
       identityUpdated: () => {},
       arrived: () => undefined,
-      arrivedCompact: (message) => this.arrivedNumbered(message, this.#synapses),
+      arrivedCompact: (message) => this.arrivedNumbered(message, this.#synapses, this.#link),
       numberTopic: ({ topicBytes }, { label }) => this.#numbering.add(topicBytes, label),
     });
     const target = {

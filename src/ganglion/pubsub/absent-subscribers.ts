@@ -7,7 +7,7 @@
 import type { Impulse } from "../../core/impulse.ts";
 import { countBy } from "../../core/stats.ts";
 import { ExpectedReturn } from "../pauses/expected-return.ts";
-import { isIrreplaceable } from "../wire/link.ts";
+import { isIrreplaceable } from "../wire/outbox.ts";
 import type { HeldMessages } from "./held-messages.ts";
 import type { PubSubSynapse, Subscriber } from "./synapse.ts";
 

@@ -1,14 +1,15 @@
 /** The base class of pub/sub and mesh: sends each message to the peers that have subscribed to it. */
 
 import type { Impulse } from "../../core/impulse.ts";
+import type { Sending } from "../../core/linger.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import { completeQueueOptions, type Patience, type QueuePolicy } from "../../core/queue.ts";
 import type { TopicPattern } from "../../core/topic.ts";
 import { checkCount } from "../../util/checks/ranges.ts";
 import { UsageError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
-import { QueueGrowth } from "../wire/queue-growth.ts";
-import { growingQueueIncident, SlowSubscribers, stallMsDefault } from "../wire/slow-subscribers.ts";
+import { sendingTo } from "../wire/sending.ts";
+import { SlowSubscribers } from "../wire/slow-subscribers.ts";
 import { SocketGanglion } from "../wire/socket-ganglion.ts";
 import type { PubSubOptions } from "./options.ts";
 import { Publisher } from "./publisher.ts";
@@ -41,6 +42,7 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
     this.publisher = new Publisher(
       {
         queue: completeQueueOptions({ ...queue, policy: queue?.policy ?? policy }),
+        dropsByDefault: queue?.policy === undefined && policy !== "block",
         queueBytesMax,
         queueBytesTotalMax:
           queueBytesTotalMax ?? Math.max(queueBytesTotalMaxDefault, 16 * queueBytesMax),
@@ -55,8 +57,6 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
         failed: (cause, place) => this.listenerFailed(cause, place),
         controlReceived: (message, link) => this.talked(message, link),
         lost: (link, heldCount) => this.countLost(link, heldCount),
-        growthOf: (subscriber) =>
-          new QueueGrowth(stallMs ?? stallMsDefault, () => this.#reportGrowth(subscriber)),
       },
     );
     this.#slow = new SlowSubscribers<Subscriber, PubSubSynapse>(
@@ -67,7 +67,7 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
           remote: link.remote,
           nodeId: link.nodeId,
           isPassive: link.isWatcher,
-          progress: stallMs === undefined ? undefined : link.progress,
+          progress: stallMs === undefined ? undefined : outbox.progress,
         }),
         hasOthers: (subscriber) => this.#hasOthers(subscriber),
         caughtUp: ({ link }) => link.caughtUp(),
@@ -75,12 +75,6 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
       },
       stallMs,
     );
-  }
-
-  #reportGrowth({ link, outbox }: Subscriber): void {
-    const incident = growingQueueIncident(outbox, link);
-    if (incident !== undefined)
-      this.incidents.dispatch({ ...incident, ganglion: this.name }, false);
   }
 
   #hasOthers(subscriber: Subscriber): boolean {
@@ -163,6 +157,11 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
    */
   protected override flushed(signal: AbortSignal | undefined): Promise<void> {
     return this.pauses.flush(() => this.publisher.flush(this.silenceMsMax, signal));
+  }
+
+  /** @internal */
+  protected override sending(): Sending {
+    return sendingTo(this.publisher.subscribers);
   }
 
   /** Sends the copy of a request or reply to the subscribers other than `peers`. */

@@ -25,6 +25,7 @@ import { unlessAborted } from "../../util/waiting/abort.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { ConnectionCallsOwner } from "../control/connection-calls.ts";
 import type { WireSynapse } from "../transport.ts";
+import { keepUpMs } from "../wire/outbox.ts";
 import { ClientCarrier } from "./client-carrier.ts";
 import { ClientIds } from "./client-ids.ts";
 import { ControlGuard } from "./control-guard.ts";
@@ -84,7 +85,6 @@ export class ClientSession<User> implements WebSocketClient<User> {
   readonly link: SessionLink;
   readonly control: ClientCarrier;
   readonly subscriptions: Set<TopicPattern> = new Set();
-  isWatcher = false;
   readonly startedMs: number = systemClock.nowMs();
   /** When its connection ended. */
   disconnectedMs: number = Number.POSITIVE_INFINITY;
@@ -142,6 +142,9 @@ export class ClientSession<User> implements WebSocketClient<User> {
       },
       { name: "send queue of a WebSocket client", queue, queueBytesMax },
     );
+    if (settings.dropsByDefault)
+      this.link.outbox.keepUpMs = () =>
+        isTrusted && !this.isWatcher ? keepUpMs.program : keepUpMs.other;
     this.link.peerId = name;
     this.link.messageBytesMax = messageBytesMax;
     this.#guard = new ControlGuard({
@@ -154,6 +157,10 @@ export class ClientSession<User> implements WebSocketClient<User> {
       refused: (topic) => this.refuseMessage(topic),
     });
     this.control = new ClientCarrier(this.link, this.#guard, owner);
+  }
+
+  get isWatcher(): boolean {
+    return this.link.isWatcher;
   }
 
   get user(): User | undefined {
@@ -382,6 +389,7 @@ export class ClientSession<User> implements WebSocketClient<User> {
     // A new role makes the plexus visit all clients.
     if ((notice.isNode ?? notice.isWatcher) !== undefined) this.#admit(false, 200);
     if (this.#apply(notice)) this.#owner.changed(this);
+    this.link.flowNoticeReceived(notice);
     this.#isLeaving ||= notice.isLeaving === true;
     if (notice.sync === undefined) return;
     this.notify({ synced: notice.sync });
@@ -403,7 +411,7 @@ export class ClientSession<User> implements WebSocketClient<User> {
     this.#checkCount(this.control.servedCount);
     const before = [this.link.nodeId, this.isWatcher];
     if (isNode !== undefined) this.link.nodeId = isNode ? this.name : undefined;
-    this.isWatcher = isWatcher ?? this.isWatcher;
+    this.link.isWatcher = isWatcher ?? this.isWatcher;
     this.#isHidden = notice.isHidden ?? this.#isHidden;
     return served.length > 0 || before[0] !== this.link.nodeId || before[1] !== this.isWatcher;
   }

@@ -120,6 +120,8 @@ export interface ServerSettings {
   readonly bind: TcpAddress | undefined;
   readonly path: string;
   readonly queue: QueueOptions;
+  /** True if the queue drops, although the user has not asked for that. */
+  readonly dropsByDefault: boolean;
   readonly queueBytesMax: number;
   readonly resumeMs: number;
   readonly pingMs: number;
@@ -171,6 +173,7 @@ export function settingsOf(options: WebSocketServerOptions): ServerSettings {
       limit: queue?.limit ?? 10_000,
       policy: queue?.policy ?? "drop-oldest",
     }),
+    dropsByDefault: queue?.policy === undefined,
     queueBytesMax: checkCount("queueBytesMax", options.queueBytesMax ?? 16 * mebibyte),
     resumeMs: checkMilliseconds("resumeMs", options.resumeMs ?? 180_000),
     pingMs: checkRange("pingMs", options.pingMs ?? 5_000, 250, 3_600_000),

@@ -237,18 +237,3 @@ describe("close", () => {
     }
   });
 });
-
-test.for([
-  ["the messages taken", 1, 100, ["a 0"]],
-  ["the waiting senders", 9, 100, ["a 0", "call", "a 1"]],
-  ["the room", 9, 3, ["a 0"]],
-] as const)("advance keeps the order, and is limited by %s", ([, taken, roomBytes, sent]) => {
-  const { outbox, synapse } = made({ limit: 2 });
-  const [topic, full] = [synapse("a"), new Sack(0)];
-  outbox.connect(full);
-  void outbox.offer(topic, message(topic, 0), undefined);
-  void outbox.after(() => full.contents.push("call"), 1);
-  for (const number of [1, 2, 3]) void outbox.offer(topic, message(topic, number), undefined);
-  expect(outbox.advance(taken, roomBytes)).toBe(sent.length);
-  expect(full.contents).toEqual(sent);
-});

@@ -128,7 +128,13 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
     const ids = { nodeId: this.junction?.nodeId, ganglionId: this.instanceId };
     const { messageBytesMax } = this;
     const { watches } = this.junction ?? {};
-    return { version, instanceId: formatInstanceId(ids), messageBytesMax, watches };
+    return {
+      version,
+      instanceId: formatInstanceId(ids),
+      messageBytesMax,
+      confirmsMarks: true,
+      watches,
+    };
   }
 
   // Control messages.
@@ -282,14 +288,18 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
    * @param synapses The synapse cache of the message's connection.
    * @throws {PeerError} like `arrivedBytes`.
    */
-  protected arrivedNumbered(message: CompactReader, synapses: NumberedSynapses<S>): Wait {
+  protected arrivedNumbered(
+    message: CompactReader,
+    synapses: NumberedSynapses<S>,
+    link: WireLink,
+  ): Wait {
     const { payload, fields } = message;
     const label = message.labelled ? arrivedLabel(message) : undefined;
     const notes = fields && metadataOf(fields);
     const known = synapses.get(message.slot, this.#topics);
     const synapse = known ?? this.#findNumbered(message, synapses);
-    if (synapse !== undefined) return this.arrivedAt(synapse, payload, label, notes);
-    return this.arrived(checkedTopic(decodeTopic(message.topic)), payload, label, notes);
+    if (synapse !== undefined) return this.arrivedAt(synapse, payload, label, notes, link);
+    return this.arrived(checkedTopic(decodeTopic(message.topic)), payload, label, notes, link);
   }
 
   #findNumbered(

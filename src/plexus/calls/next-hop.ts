@@ -25,8 +25,6 @@ export interface Hop {
   /** True while requests wait for the transport. */
   readonly hasWaitingRequests: boolean;
   readonly isReachable: boolean;
-  /** See `CallCarrier.overtakes`. */
-  overtakes?(sinceMs: number): boolean;
 }
 
 /** Beyond this, requests are rejected, and forwarded frames are dropped. */
@@ -79,10 +77,6 @@ export class NextHop implements Hop {
 
   get isReachable(): boolean {
     return this.carrier.reaches(this.peers[0]);
-  }
-
-  overtakes(sinceMs: number): boolean {
-    return this.carrier.overtakes?.(this.peers[0], sinceMs) === true;
   }
 
   /** @param hops How many transports a forwarded frame has crossed. */

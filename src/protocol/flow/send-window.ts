@@ -38,6 +38,10 @@ export class SendWindow {
     return this.#sentBytes - this.#confirmedBytes < this.#bytesMax || this.#marks.length === 0;
   }
 
+  get awaitsConfirmation(): boolean {
+    return this.#marks.length > 0;
+  }
+
   /** The bytes that are not confirmed. */
   get bytes(): number {
     return this.#sentBytes - this.#confirmedBytes;

@@ -24,10 +24,12 @@ export function isCallFrame(bytes: Uint8Array): boolean {
   return (bytes[0] ?? 0) >>> 4 === 1;
 }
 
-/**
- * True for frames that keep their order with ordinary messages: a request, and the `check` that
- * must not arrive before it. All other frames may overtake ordinary messages.
- */
+/** True for a reply, and for the frames that must keep their order with it. They pass only a full handler's messages. */
+export function isResponderFrame(bytes: Uint8Array): boolean {
+  return isCallFrame(bytes) && (bytes[0] ?? 0) >= callKinds.welcome;
+}
+
+/** True for a request, and for the `check` that must not arrive before it. They wait like a message of their own topic. */
 export function isOrderedFrame(bytes: Uint8Array): boolean {
   return bytes[0] === callKinds.request || bytes[0] === callKinds.check;
 }

@@ -9,8 +9,15 @@ export * as closeCodes from "./close-codes.ts";
 /** The close reason that tells an expired login from other refusals. Clients compare the text. */
 export const expiredLoginReason = "the login has expired";
 
+/** What either side says about a topic whose handler is full. The empty text stands for all topics. */
+export interface FlowNotice {
+  /** The peer must hold back the topic. A repeat reports progress. */
+  readonly hold?: string;
+  readonly release?: string;
+}
+
 /** What a client says about itself, in its hello and whenever it changes. */
-export interface ClientNotice {
+export interface ClientNotice extends FlowNotice {
   readonly subscribe?: readonly string[];
   readonly unsubscribe?: readonly string[];
   /** The topics of which it keeps values; `>` for a bridge. */
@@ -40,7 +47,7 @@ export interface Hello extends ClientNotice {
   readonly receivedCount: number;
 }
 
-export interface ServerNotice {
+export interface ServerNotice extends FlowNotice {
   readonly isNode?: boolean;
   /** How many messages for the client were dropped since its session began. */
   readonly droppedCount?: number;
@@ -78,6 +85,8 @@ type Kind = "text" | "texts" | "count" | "flag";
 type Shape<T> = Readonly<Record<keyof T, Kind | `${Kind}?`>>;
 
 export const clientNoticeShape: Shape<ClientNotice> = {
+  hold: "text?",
+  release: "text?",
   subscribe: "texts?",
   unsubscribe: "texts?",
   serve: "texts?",
@@ -99,6 +108,8 @@ export const helloShape: Shape<Omit<Hello, keyof ClientNotice>> = {
 };
 
 export const serverNoticeShape: Shape<ServerNotice> = {
+  hold: "text?",
+  release: "text?",
   isNode: "flag?",
   droppedCount: "count?",
   synced: "count?",

@@ -238,13 +238,12 @@ test("a paused session rejects a peer that ignores the window", () => {
 
 test("acknowledged messages free the whole window", () => {
   const [sender, receiver] = [connectedEnd().session, connectedEnd().session];
-  const { overdraftBytes } = sender;
-  for (const sequence of [0, 1]) sender.send(messageOf(sequence, 100));
+  for (const sequence of [0, 1]) sender.send(messageOf(sequence, windowBytes / 2 - 100));
   receiver.receive(sender.takeFrame());
-  expect(sender.overdraftBytes).toBeLessThan(overdraftBytes);
+  expect(sender.hasRoom).toBe(false);
   receiver.acknowledge();
   sender.receive(receiver.takeFrame());
-  expect(sender.overdraftBytes).toBe(overdraftBytes);
+  expect([sender.hasRoom, sender.bytesInFlight]).toEqual([true, 0]);
 });
 
 test("a drained backlog holds as many requests as before", () => {

@@ -8,8 +8,7 @@
  *
  * The receiver acknowledges after each eighth of the window, and after 8 KiB at most four times a
  * second, because on a slow link the sender's pings wait behind its data. It acknowledges equally
- * often while a slow subscriber takes messages. If the window stays full and senders wait, each
- * acknowledged message lets one queued message pass, until 2 MiB is unacknowledged.
+ * often while a slow subscriber takes messages.
  */
 
 import { PeerError } from "../../util/errors.ts";
@@ -17,7 +16,7 @@ import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
 import { decodeFields, encodeFields } from "../compact/fields.ts";
 import type { Label } from "../message-id.ts";
-import { callKinds, isOrderedFrame } from "../requests/call-kinds.ts";
+import { callKinds, isOrderedFrame, isResponderFrame } from "../requests/call-kinds.ts";
 
 export interface SessionMessage {
   readonly topic: string;
@@ -89,6 +88,8 @@ class Connection {
 
 /** @typeParam M The outgoing messages. */
 export class Session<M extends SessionMessage> {
+  /** True if replies wait for the paused delivery too. */
+  holdsReplies = false;
   readonly #host: SessionHost;
   #connection: Connection | undefined;
   #unacked: M[] = [];
@@ -101,6 +102,8 @@ export class Session<M extends SessionMessage> {
   #inbox: (SessionMessage | Uint8Array)[] = [];
   #inboxCost = 0;
   #isPaused = false;
+  /** How many replies wait in the inbox. Later ones must not pass them. */
+  #heldReplyCount = 0;
   #messageBytesMax = 0;
 
   constructor(host: SessionHost) {
@@ -144,11 +147,6 @@ export class Session<M extends SessionMessage> {
     const connection = this.#connection;
     if (connection === undefined) return 0;
     return connection.sentBytes + (connection.writer?.length ?? 0) - connection.ackedBytes;
-  }
-
-  /** What may still be sent without room. Beyond it, a paused peer would drop requests. */
-  get overdraftBytes(): number {
-    return 2 * windowBytes - Math.max(this.#unackedCost, this.bytesInFlight);
   }
 
   /** True if the window has room for `send`. */
@@ -208,6 +206,7 @@ export class Session<M extends SessionMessage> {
   /** Removes and returns the messages that wait for delivery. */
   clearInbox(): SessionMessage[] {
     this.#inboxCost = 0;
+    this.#heldReplyCount = 0;
     return this.#inbox.splice(0).flatMap((each) => (each instanceof Uint8Array ? [] : each));
   }
 
@@ -388,7 +387,11 @@ export class Session<M extends SessionMessage> {
 
   #acceptControl(message: Uint8Array): void {
     this.#host.admit?.(message[0] === callKinds.request);
-    if (!isOrderedFrame(message)) this.#host.deliverControl(message, false);
+    const isHeld = this.#isPaused && (this.holdsReplies || this.#heldReplyCount > 0);
+    if (isHeld && isResponderFrame(message) && this.#inboxCost < 4 * windowBytes) {
+      this.#heldReplyCount += 1;
+      this.#enqueue(message);
+    } else if (!isOrderedFrame(message)) this.#host.deliverControl(message, false);
     else if (!this.#isPaused) this.#deliver(message);
     // The requester notices a dropped request, and knows that it has not started.
     else if (this.#inboxCost < 2 * windowBytes) this.#enqueue(message);
@@ -403,7 +406,7 @@ export class Session<M extends SessionMessage> {
 
   #deliver(item: SessionMessage | Uint8Array): void {
     if (item instanceof Uint8Array) {
-      this.#isPaused = !this.#host.deliverControl(item, true);
+      this.#isPaused = !this.#host.deliverControl(item, isOrderedFrame(item));
       return;
     }
     this.#deliveredCount += 1;
@@ -419,6 +422,7 @@ export class Session<M extends SessionMessage> {
       const item = this.#inbox.shift();
       if (item === undefined) break;
       this.#inboxCost -= costOf(item);
+      if (item instanceof Uint8Array && isResponderFrame(item)) this.#heldReplyCount -= 1;
       this.#deliver(item);
     }
     // A ping may have overtaken the backlog.

@@ -14,7 +14,7 @@ export type Metadata = ReadonlyMap<string, Uint8Array>;
 
 /**
  * The properties that plexo peers exchange: `X-Plexo: <version>/<instance id>` and `X-Plexo-Compact`,
- * by which they recognise each other, `X-Plexo-Message-Max` and `X-Plexo-Watches`.
+ * by which they recognise each other, `X-Plexo-Message-Max`, `X-Plexo-Marks` and `X-Plexo-Watches`.
  */
 export interface PlexoIdentity {
   /** Version of the protocol between plexo peers. Visible ASCII without `/` and `?`. */
@@ -23,6 +23,8 @@ export interface PlexoIdentity {
   readonly instanceId: string;
   /** The longest message frame body that the peer accepts, in bytes. Undefined for no limit. */
   readonly messageBytesMax?: number;
+  /** True if the peer answers MARK with MARKED. */
+  readonly confirmsMarks?: boolean;
   /** Set if the peer is a passive observer, which senders need not wait for. */
   readonly watches?: Watching | undefined;
 }
@@ -38,6 +40,7 @@ export const socketTypeProperty = "Socket-Type";
 const plexoProperty = "X-Plexo";
 const messageMaxProperty = "X-Plexo-Message-Max";
 const compactProperty = "X-Plexo-Compact";
+const marksProperty = "X-Plexo-Marks";
 const watchesProperty = "X-Plexo-Watches";
 
 const valueSizeBytes = 4;
@@ -58,6 +61,7 @@ export function encodeMetadata(socketType: string, plexo: PlexoIdentity | undefi
       properties.push(encodeProperty(messageMaxProperty, asciiBytes(`${plexo.messageBytesMax}`)));
     }
     properties.push(encodeProperty(compactProperty, asciiBytes(`${compactVersion}`)));
+    if (plexo.confirmsMarks) properties.push(encodeProperty(marksProperty, asciiBytes("1")));
     if (plexo.watches !== undefined) {
       properties.push(encodeProperty(watchesProperty, asciiBytes(plexo.watches)));
     }
@@ -127,6 +131,7 @@ export function plexoIdentity(metadata: Metadata): PlexoIdentity | undefined {
     version,
     instanceId,
     ...(messageBytesMax !== undefined && { messageBytesMax }),
+    ...(propertyText(metadata, marksProperty) === "1" && { confirmsMarks: true }),
     ...watchingOf(propertyText(metadata, watchesProperty)),
   };
 }

@@ -2,6 +2,7 @@
 import { PeerError, TransportError } from "../../util/errors.ts";
 import { checkPositive } from "../check-positive.ts";
 import { compactHeadBytesMax } from "../compact/form.ts";
+import { isResponderFrame } from "../requests/call-kinds.ts";
 import { mayOvertake } from "../requests/control-priority.ts";
 import type { Span } from "../span.ts";
 import {
@@ -83,11 +84,13 @@ export interface SessionSink extends HeartbeatSink, SubscriberSink {
   ready(peer: Peer, cipher: FrameCipher | undefined): MessageSink;
   /** A plexo peer has sent a control message in a TALK command. The bytes are a view. */
   talk?(message: Uint8Array): void;
-  /** A plexo peer has sent HOLD (stop sending messages) or RELEASE (continue); see `readAhead`. */
-  held?(isHeld: boolean): void;
+  /** The peer has sent a command of the flow control between plexo peers. The bytes are a view. */
+  flow?(name: FlowCommand, data: Uint8Array): void;
   /** Any other command. The bytes are a view. */
   command?(name: string, data: Uint8Array): void;
 }
+
+export type FlowCommand = "HOLD" | "RELEASE" | "MARK" | "MARKED";
 
 const bodyBytesMaxDefault = 64 * 1024 * 1024;
 const handshakeTimeoutMsDefault = 30_000;
@@ -117,6 +120,9 @@ export class Session implements FrameHandler {
   /** True in the middle of a multipart message. */
   #isWithinMessage = false;
   #paused = false;
+  #holdsReplies = false;
+  /** How many replies wait in `#ahead`. Later ones must not pass them. */
+  #heldReplyCount = 0;
   #ahead: ReadAhead | undefined;
   #peerHasEnded = false;
   /** The time of the current call. */
@@ -181,10 +187,12 @@ export class Session implements FrameHandler {
    * Stops delivering frames, even the rest of the current chunk, and suspends the heartbeat
    * timeout. A plexo peer gets PINGs more often, so that it does not consider this side dead;
    * `deadlineMs` may therefore move earlier. Does nothing once the peer has ended its stream.
+   * @param holdsReplies True to keep replies and marks in order, also after `readAhead`.
    */
-  pause(): void {
+  pause(holdsReplies = false): void {
     if (this.#peerHasEnded) return;
     this.#paused = true;
+    this.#holdsReplies = holdsReplies;
     if (!this.isReading) this.#reader.pause();
     this.#heartbeat.suspend();
   }
@@ -323,12 +331,22 @@ export class Session implements FrameHandler {
   frame(body: Span, flags: number): void {
     const opened = this.#cipher === undefined ? flags : this.#cipher.open(body);
     const ahead = this.#paused ? this.#ahead : undefined;
-    if (ahead === undefined || overtakes(body, opened)) {
+    if (ahead === undefined || this.#overtakes(body, opened)) {
       this.#receiveFrame(body, opened);
       return;
     }
+    if (isReply(body, opened)) this.#heldReplyCount += 1;
     ahead.push(body, opened);
     if (ahead.isFull) this.#reader.pause();
+  }
+
+  #overtakes(body: Span, flags: number): boolean {
+    if ((flags & frameFlags.command) === 0) return false;
+    if (isReply(body, flags)) return !this.#holdsReplies && this.#heldReplyCount === 0;
+    const control = parseTalkCommand(body);
+    if (control !== undefined) return mayOvertake(control);
+    const { name } = parseCommand(body.bytes);
+    return name === "MARK" ? !this.#holdsReplies : overtakingCommands.includes(name);
   }
 
   #deliverReadAhead(): void {
@@ -337,6 +355,7 @@ export class Session implements FrameHandler {
     while (!this.#paused && this.#state === "traffic") {
       const flags = ahead.shift();
       if (flags === undefined) return;
+      if (this.#heldReplyCount > 0 && isReply(ahead.body, flags)) this.#heldReplyCount -= 1;
       this.#receiveFrame(ahead.body, flags);
     }
   }
@@ -373,7 +392,8 @@ export class Session implements FrameHandler {
     if (this.#state === "handshake") this.#receiveHandshakeCommand(name, data);
     else if (name === "PING") this.#heartbeat.receivePing(data, !this.#reader.hasMore);
     else if (name === "PONG") this.#heartbeat.receivePong(data);
-    else if (name === "HOLD" || name === "RELEASE") this.#sink.held?.(name === "HOLD");
+    else if (name === "HOLD" || name === "RELEASE" || name === "MARK" || name === "MARKED")
+      this.#sink.flow?.(name, data);
     else if (this.#subscriptions !== undefined) this.#subscriptions.command(name, data);
     else this.#sink.command?.(name, data);
     // Other commands are ignored, as in libzmq: they may belong to a later revision.
@@ -473,15 +493,12 @@ export class Session implements FrameHandler {
   }
 }
 
-/** All but the first two belong to a mesh, where they control the opposite direction. */
-const overtakingCommands = ["HOLD", "RELEASE", "SUBSCRIBE", "CANCEL", "PEERS", "SYNC", "SYNCED"];
+/** They control the opposite direction. All but the first three belong to a mesh. */
+const overtakingCommands = "HOLD RELEASE MARKED SUBSCRIBE CANCEL PEERS SYNC SYNCED".split(" ");
 
-function overtakes(body: Span, flags: number): boolean {
-  if ((flags & frameFlags.command) === 0) return false;
-  const control = parseTalkCommand(body);
-  if (control !== undefined) return mayOvertake(control);
-  const { name } = parseCommand(body.bytes);
-  return overtakingCommands.includes(name);
+function isReply(body: Span, flags: number): boolean {
+  const control = (flags & frameFlags.command) === 0 ? undefined : parseTalkCommand(body);
+  return control !== undefined && isResponderFrame(control);
 }
 
 /**

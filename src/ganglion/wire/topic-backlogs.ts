@@ -1,0 +1,144 @@
+/**
+ * Buffers the incoming messages of the topics whose handler is full, so that their connections keep
+ * delivering the others. When a backlog is long, it asks the senders to hold back that topic.
+ */
+import type { Impulse } from "../../core/impulse.ts";
+import { obstacleOf } from "../../core/obstacle.ts";
+import type { Synapse } from "../../core/synapse.ts";
+import { systemClock } from "../../io/clock.ts";
+import { Deque } from "../../util/collections/deque.ts";
+import { CountWaiters } from "../../util/waiting/count-waiters.ts";
+import { type Latch, makeLatch } from "../../util/waiting/latch.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+
+/** A connection to a plexo peer, as the receiver of its messages sees it. */
+export interface Upstream {
+  /** Asks the peer to hold back a topic, or to continue. A repeated hold reports progress. */
+  holdTopic(topic: string, isHeld: boolean): void;
+}
+
+/** A handler may await a reply that follows this much of its own topic. */
+const holdBytes = 8 * 1024 * 1024;
+const releaseBytes = holdBytes - 256 * 1024;
+/** With this much in all backlogs, each is held until it is empty. */
+const crowdedBytes = 32 * 1024 * 1024;
+/** Beyond this, the connections pause. The rest is room for what was in flight at a hold. */
+const bytesMax = 64 * 1024 * 1024;
+/** An estimate of the memory that a message takes besides its payload. */
+const messageBytes = 128;
+const progressMs = 250;
+
+const linkWaits = new WeakSet<Promise<void>>();
+
+/** True if a delivery waits for a busy link, so that replies must stay behind it. */
+export function isLinkWait(wait: Promise<void>): boolean {
+  return linkWaits.has(wait);
+}
+
+interface Backlog {
+  readonly impulses: Deque<Impulse>;
+  readonly held: Set<Upstream>;
+  bytes: number;
+  reportedMs: number;
+}
+
+export class TopicBacklogs<S extends Synapse> {
+  readonly #deliver: (synapse: S, impulse: Impulse) => Wait;
+  readonly #backlogs = new Map<S, Backlog>();
+  readonly #emptied = new CountWaiters();
+  #bytes = 0;
+  #room: Latch | undefined;
+
+  /** @param deliver Its promise must not reject. */
+  constructor(deliver: (synapse: S, impulse: Impulse) => Wait) {
+    this.#deliver = deliver;
+  }
+
+  has(synapse: S): boolean {
+    return this.#backlogs.size > 0 && this.#backlogs.has(synapse);
+  }
+
+  /**
+   * Call when the delivery of a message has to wait.
+   * @returns A promise if the whole connection has to wait.
+   */
+  blocked(synapse: S, impulse: Impulse, wait: Promise<void>): Wait {
+    const obstacle = obstacleOf(impulse);
+    if (obstacle === undefined) return wait;
+    if (obstacle.isHandler) return void this.#open(synapse, wait);
+    const { opened, open } = makeLatch();
+    void wait.then(open);
+    obstacle.becameHandler = () => {
+      obstacle.becameHandler = undefined;
+      if (!this.has(synapse)) void this.#open(synapse, wait);
+      open();
+    };
+    linkWaits.add(opened);
+    return opened;
+  }
+
+  /** Requires `has`. @returns A promise if the whole connection has to wait. */
+  add(synapse: S, impulse: Impulse, from: Upstream): Wait {
+    // "as": the caller has checked that.
+    const backlog = this.#backlogs.get(synapse) as Backlog;
+    backlog.impulses.push(impulse);
+    this.#count(synapse, backlog, impulse, 1);
+    const isLong = backlog.bytes >= holdBytes || this.#bytes >= crowdedBytes;
+    if (isLong && !backlog.held.has(from)) {
+      backlog.held.add(from);
+      from.holdTopic(synapse.topic, true);
+    }
+    if (this.#bytes < bytesMax) return undefined;
+    this.#room ??= makeLatch();
+    return this.#room.opened;
+  }
+
+  async #open(synapse: S, first: Promise<void>): Promise<void> {
+    const backlog: Backlog = { impulses: new Deque(), held: new Set(), bytes: 0, reportedMs: 0 };
+    this.#backlogs.set(synapse, backlog);
+    await first;
+    for (let impulse = backlog.impulses.shift(); impulse; impulse = backlog.impulses.shift()) {
+      this.#count(synapse, backlog, impulse, -1);
+      if (backlog.held.size > 0) this.#report(synapse, backlog);
+      const wait = this.#deliver(synapse, impulse);
+      if (wait !== undefined) await wait;
+    }
+    this.#backlogs.delete(synapse);
+    if (this.#backlogs.size === 0) this.#emptied.reached(0);
+  }
+
+  #count(synapse: S, backlog: Backlog, impulse: Impulse, sign: 1 | -1): void {
+    const change = sign * (messageBytes + impulse.bytes.length);
+    synapse.queueDepth += sign;
+    backlog.bytes += change;
+    this.#bytes += change;
+    if (this.#bytes >= bytesMax) return;
+    this.#room?.open();
+    this.#room = undefined;
+  }
+
+  #report({ topic }: S, backlog: Backlog): void {
+    const isHeld = backlog.bytes > (this.#bytes >= crowdedBytes ? 0 : releaseBytes);
+    const nowMs = systemClock.nowMs();
+    // Each report lets the senders add a message, which may be longer than the one that has left.
+    if (isHeld && (nowMs < backlog.reportedMs + progressMs || this.#room !== undefined)) return;
+    backlog.reportedMs = nowMs;
+    for (const upstream of backlog.held) upstream.holdTopic(topic, isHeld);
+    if (!isHeld) backlog.held.clear();
+  }
+
+  /** A promise until all backlogs are delivered. */
+  delivered(): Wait {
+    return this.#backlogs.size === 0 ? undefined : this.#emptied.wait(0);
+  }
+
+  /** Drops and counts the messages. */
+  close(): void {
+    for (const [synapse, backlog] of this.#backlogs) {
+      const count = backlog.impulses.length;
+      for (let impulse = backlog.impulses.shift(); impulse; impulse = backlog.impulses.shift())
+        this.#count(synapse, backlog, impulse, -1);
+      if (count > 0) synapse.dropped("closed", count);
+    }
+  }
+}
