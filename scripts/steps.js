@@ -215,7 +215,7 @@ const releaseStages = [
       "a multicast node returns to its peers after an outage, and awaits a named interface",
     mesh: "`mesh://` works behind firewalls and NAT, across VLANs and VPNs, and on Wi-Fi",
     "slow-link":
-      "a robot's incident leads to the guide's recipe, with which a stop passes images on a slow link",
+      "a stop passes images on a slow link, and a short-lived sender loses nothing on a poor one",
     windows: "transports, a store, the log and Python's private server work under Wine",
   }).map(([name, proves]) => ({
     name,

@@ -18,6 +18,10 @@ test.for([
   "the first record of a tick leaves at once, and 100 awaited ones take $frameCount frames",
   async ({ hasReceived, frameCount }) => {
     const [{ link, frames }, peer] = [openLink(), openLink()];
+    // A connection begins with a ping.
+    await nextImmediate();
+    await nextImmediate();
+    for (const each of [frames, peer.frames]) each.length = 0;
     peer.link.session.sendNotice("hello");
     await nextImmediate();
     if (hasReceived) for (const frame of peer.frames) link.session.receive(frame);

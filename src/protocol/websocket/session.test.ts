@@ -237,13 +237,18 @@ test("a paused session rejects a peer that ignores the window", () => {
 });
 
 test("acknowledged messages free the whole window", () => {
-  const [sender, receiver] = [connectedEnd().session, connectedEnd().session];
-  for (const sequence of [0, 1]) sender.send(messageOf(sequence, windowBytes / 2 - 100));
-  receiver.receive(sender.takeFrame());
-  expect(sender.hasRoom).toBe(false);
-  receiver.acknowledge();
-  sender.receive(receiver.takeFrame());
-  expect([sender.hasRoom, sender.bytesInFlight]).toEqual([true, 0]);
+  const [sender, receiver] = [connectedEnd(), connectedEnd()];
+  const fillWindow = () => {
+    let count = 0;
+    for (; sender.session.hasRoom; count++) sender.session.send(messageOf(0, 100));
+    sender.sendFrame();
+    for (const frame of sender.frames.splice(0)) receiver.session.receive(frame);
+    receiver.session.acknowledge();
+    receiver.sendFrame();
+    for (const frame of receiver.frames.splice(0)) sender.session.receive(frame);
+    return count;
+  };
+  expect(fillWindow()).toBe(fillWindow());
 });
 
 test("a drained backlog holds as many requests as before", () => {

@@ -77,10 +77,10 @@ describe.for(["mesh", "pubsub"] as const)("over %s", (transport) => {
     slow.callMs = 1;
     await sleep(5_000);
     expect(slow.count).toBe(600);
-    expect(incidents[0]?.message).toMatch(/held this publisher back for 3000 ms/);
+    expect(incidents[0]?.message).toMatch(/has held back .*Frame.* for 3000 ms/);
   });
 
-  test("why names the program and the topic behind which another topic waits", async () => {
+  test("why names the slow program and its topic, also when asked about another", async () => {
     const { camera, slow, send } = await site({}, false);
     slow.plexus.react(Alarm, () => {});
     slow.callMs = 300;
@@ -93,7 +93,6 @@ describe.for(["mesh", "pubsub"] as const)("over %s", (transport) => {
     const findings = await diagnose(network, Alarm.name);
     slow.callMs = 0;
     expect(findings.map(({ text }) => text)).toEqual([
-      `${Alarm.name} waits behind ${Frame.name}, which archive handles too slowly`,
       `archive has not kept up with ${Frame.name} from camera`,
     ]);
   });

@@ -1,6 +1,5 @@
 /** Checks whether one listener receives a type now, and if not, what prevents it. */
 import type { TypeListener } from "../network.ts";
-import { headOfLineFinding } from "./backpressure-findings.ts";
 import type { Finding, Obstacles } from "./finding.ts";
 import { isWorking, listenerFindings } from "./listener-findings.ts";
 import { pathFinding } from "./path-finding.ts";
@@ -23,20 +22,15 @@ export function findingsAt(
       return isReached(sender, node, snapshot) ? asNoteIfDisconnected(path) : path;
     if (failure !== undefined) return [];
     const trouble = senderFinding(sender, node, snapshot);
-    if (trouble?.state === "wrong")
-      return [trouble, headOfLineFinding(sender, node, snapshot, undefined) ?? []].flat();
-    // A full reactant queue stops the connection, so no more can arrive.
+    if (trouble?.state === "wrong") return trouble;
+    // A full reactant queue holds back its topic, so no more can arrive.
     const isHeld = listener.waitingCount > 0;
     const timing =
       isReached(sender, node, snapshot) || isHeld
         ? stoppedFinding(sender, snapshot)
         : ((listener.deliveredCount === 0 ? path : undefined) ??
           silenceFinding(sender, node, snapshot));
-    const missing = timing?.cause === "connection" ? timing : undefined;
-    const blocked = headOfLineFinding(sender, node, snapshot, missing);
-    return [trouble, blocked, missing && blocked ? undefined : timing].filter(
-      (each) => each !== undefined,
-    );
+    return [trouble, timing].filter((each) => each !== undefined);
   });
   if (failure !== undefined) return [...between, failure];
   const sources = [...paths].flatMap(([sender, path]) => (path?.state === "wrong" ? [] : sender));

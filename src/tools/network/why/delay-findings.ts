@@ -20,7 +20,7 @@ const skewSeconds = 1.5;
 const drops = ["lost", "queue-full", "timed-out", "unsendable"];
 
 export const slowLinkRemedy =
-  "if the subscriber's handler is slow, give it a policy that drops; if its link is slow, send less, or give the type a mesh of its own whose send queue drops";
+  "if the subscriber's handler is slow, give it a policy that drops; if its link is slow, await transmit, or send less";
 
 /** A publisher, and a subscriber that should receive all of its messages. */
 interface Path {

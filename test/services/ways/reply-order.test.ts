@@ -1,4 +1,4 @@
-/** A reply that overtakes the messages of its handler is reported, and each remedy works. */
+/** A reply follows the messages of its handler, also if they fill the connection. */
 import { openGanglion, Plexus } from "plexo";
 import { connect as connectClient } from "plexo/client";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -54,16 +54,11 @@ async function open(...urls: string[]): Promise<Plexus> {
 async function connect([rigUrl, stationUrl]: Urls, handler: Handler) {
   const rig = await open(rigUrl);
   const station = await open(stationUrl);
-  const reports: string[] = [];
   const received: number[] = [];
-  rig.on(
-    "incident",
-    ({ message }) => void (message.includes("overtaken") && reports.push(message)),
-  );
   await station.react(Sample, ({ value }) => void received.push(value)).ready;
   await rig.answer(Cool, () => handler(rig)).ready;
   await rig.ready(Sample);
-  return { rig, station, reports, received };
+  return { rig, station, received };
 }
 
 async function publish(rig: Plexus, count = values.length): Promise<Reading> {
@@ -84,67 +79,26 @@ async function expectStreamed(station: Plexus): Promise<void> {
 }
 
 describe.each(Object.entries(transports))("%s", (_, urlsOf) => {
-  test("a reply overtakes a burst, which is reported once", async () => {
-    const { station, reports, received } = await connect(await urlsOf(), publish);
-    for (let round = 0; round < 2; round++) {
-      received.length = 0;
-      await station.ask(Cool, a, patient);
-      expect(received.length).toBeLessThan(values.length);
-      await expect.poll(() => received).toEqual(values);
-    }
-    expect(reports).toEqual([expect.stringContaining(Cool.asked.name)]);
-  });
-
-  test("after flush, the reply follows the burst", async () => {
-    const { station, reports, received } = await connect(await urlsOf(), async (rig) => {
-      await publish(rig);
-      await rig.flush();
-      return a;
-    });
+  test("a reply follows a burst", async () => {
+    const { station, received } = await connect(await urlsOf(), publish);
     await station.ask(Cool, a, patient);
-    expect({ received, reports }).toEqual({ received: values, reports: [] });
+    expect(received).toEqual(values);
   });
 
-  test("a streamed reply arrives whole, without an incident", async () => {
-    const { station, reports } = await connect(await urlsOf(), stream);
-    await expectStreamed(station);
-    expect(reports).toEqual([]);
+  test("a streamed reply arrives whole", async () => {
+    await expectStreamed((await connect(await urlsOf(), stream)).station);
   });
 });
 
-test.each<[string, Handler]>([
-  [
-    "awaits all its messages at once",
-    (rig) => Promise.all(values.map((value) => rig.transmit(Sample, image(value)))).then(() => a),
-  ],
-  [
-    "is synchronous",
-    (rig) => {
-      for (const value of values) void rig.transmit(Sample, image(value));
-      return a;
-    },
-  ],
-  ["is blocked by the send queue", (rig) => publish(rig, 120)],
-])("the incident also names a handler that %s", async (_, handler) => {
-  const { station, reports } = await connect(await meshUrls(), handler);
+test("a reply follows messages that its handler has awaited all at once", async () => {
+  const { station, received } = await connect(await meshUrls(), (rig) =>
+    Promise.all(values.map((value) => rig.transmit(Sample, image(value)))).then(() => a),
+  );
   await station.ask(Cool, a, patient);
-  expect(reports).toHaveLength(1);
+  expect(received).toEqual(values);
 });
 
-test("no incident names a handler while other code fills the connection", async () => {
-  const { rig, station, reports } = await connect(await meshUrls(), async (plexus) => {
-    await new Promise((resolve) => {
-      setImmediate(() => void publish(plexus));
-      setImmediate(resolve);
-    });
-    expect(rig.stats().queueDepth).toBeGreaterThan(0);
-    return a;
-  });
-  await station.ask(Cool, a, patient);
-  expect(reports).toEqual([]);
-});
-
-test("a client's reply overtakes its burst, and its streamed reply arrives whole", async () => {
+test("a client's reply follows its burst, and its streamed reply arrives whole", async () => {
   const station = await open();
   const entrance = await listenForClients(station);
   onTestFinished(() => entrance.close());
@@ -158,16 +112,24 @@ test("a client's reply overtakes its burst, and its streamed reply arrives whole
   });
   await responder.ready;
   await station.ask(Cool, a, patient);
-  expect(received.length).toBeLessThan(values.length);
-  await expect.poll(() => received).toEqual(values);
+  expect(received).toEqual(values);
   responder.unsubscribe();
   await client.answer(Cool, stream).ready;
   await expectStreamed(station);
 });
 
-test("a streamed reply arrives whole through a bridge", async () => {
-  const [near, far] = [await meshUrls(), await meshUrls()];
-  const bridge = await open(near[1], far[0]);
-  await Promise.all([Sample, Cool.asked, Cool.answered].map(async (type) => bridge.adapt(type)));
-  await expectStreamed((await connect([near[0], far[1]], stream)).station);
-});
+test.each(["mesh", "WebSocket"])(
+  "through a bridge from %s, a reply follows a burst, and a stream arrives whole",
+  async (name) => {
+    const [near, far] = [await transports[name](), await meshUrls()];
+    const bridge = await open(near[1], far[0]);
+    await Promise.all([Sample, Cool.asked, Cool.answered].map(async (type) => bridge.adapt(type)));
+    let handler: Handler = publish;
+    const { station, received } = await connect([near[0], far[1]], (rig) => handler(rig));
+    await bridge.ready(Sample, { receivers: 1 });
+    await station.ask(Cool, a, patient);
+    expect(received).toEqual(values);
+    handler = stream;
+    await expectStreamed(station);
+  },
+);
