@@ -14,6 +14,8 @@ const bytesMin = 32 * 1024;
 const bytesFirst = 256 * 1024;
 export const windowBytesMax: number = 16 * 1024 * 1024;
 const gain = 2;
+/** For one round trip. A bridge with a little room confirms at once, which says nothing about its rate. */
+const growthMax = 2.5;
 /** Covers a receiver or a sender that is busy for a moment. */
 const delayMs = 50;
 
@@ -81,7 +83,8 @@ export class SendWindow {
     const spanMs = gain * this.#roundTripMs + delayMs;
     // A quick confirmation of few bytes shows only that the sender had little to send.
     const least = tookMs <= spanMs ? this.#bytesMax : bytesMin;
-    this.#bytesMax = Math.min(windowBytesMax, Math.max(least, (byteCount / tookMs) * spanMs));
+    const wanted = byteCount * Math.min(growthMax, spanMs / tookMs);
+    this.#bytesMax = Math.min(windowBytesMax, Math.max(least, wanted));
     return this.bytes === 0;
   }
 }

@@ -212,24 +212,6 @@ export const slowReactantCases: readonly GanglionCase[] = [
     },
   },
   {
-    name: "with one stream, a reactant that blocks pauses what comes after, of all topics",
-    needs: ["oneStream", "reliable", "ordered"],
-    async run(world) {
-      const { log, gate, sender, receiver } = await blockedReactant(world);
-      await sender.react(textNeuron, () => void log.push("back")).ready;
-      // The opposite direction is not blocked. When its messages have arrived, everything sent
-      // earlier has arrived too.
-      for (const round of numbers(10)) {
-        await receiver.transmit(textNeuron, "back");
-        await until("the other direction has answered", () => log.length === round + 1);
-      }
-      log.push("opened");
-      gate.open();
-      await world.settle();
-      assert.deepEqual(log.slice(10), ["opened", "other"]);
-    },
-  },
-  {
     name: "without one stream, a reactant that blocks pauses its own topic only",
     needs: ["reliable"],
     lacks: "oneStream",

@@ -141,7 +141,7 @@ test("a silent seed does not use up the time to close", async () => {
   const { got } = await reader(options);
   const { mesh, incidents } = await open({ ...options, peers: [{ host, port }] });
   await mesh.transmit(Text, "hello");
-  await mesh.close();
+  await mesh.close({ lingerMs: 2_000 });
   expect([got, incidents]).toEqual([["hello"], []]);
 });
 

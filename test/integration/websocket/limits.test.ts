@@ -88,7 +88,8 @@ test("a low rate limit leaves room for the subscriptions of a page", async () =>
 test("flush does not wait forever for a page that responds, but delivers nothing", async () => {
   const server = await serve({ pingMs: 500 });
   const page = await visit(server);
-  await page.plexus.react(Reading, () => new Promise(() => {}), { queue: { limit: 1 } }).ready;
+  // The full handler of a pattern stops the connection.
+  await page.plexus.reactRaw("dev.>", () => new Promise(() => {}), { queue: { limit: 1 } }).ready;
   for (const value of countTo(10)) await server.plexus.transmit(Reading, value);
   await expect(server.plexus.flush()).rejects.toThrow("has confirmed no message");
 });

@@ -103,8 +103,12 @@ test("a slow page has a queue of its own, and is told what it missed", async () 
   const [slow, fast] = [await visit(server), await visit(server)];
   const latch = makeLatch();
   const late: number[] = [];
-  const handle = (value: number): Promise<void> => latch.opened.then(() => void late.push(value));
-  await slow.plexus.react(Reading, handle, { queue: { limit: 1 } }).ready;
+  const handle = (bytes: Uint8Array): Promise<void> => {
+    const value = Number(new TextDecoder().decode(bytes));
+    return latch.opened.then(() => void late.push(value));
+  };
+  // The full handler of a pattern stops the connection.
+  await slow.plexus.reactRaw("dev.>", handle, { queue: { limit: 1 } }).ready;
   const prompt = await collect(fast, Reading);
   for (const value of countTo(12_000)) {
     await server.plexus.transmit(Reading, value);

@@ -114,8 +114,19 @@ export class Site {
   /** Makes the switch delay and lose broadcasts and multicasts, including ARP, like an access point. */
   async makeWireless(delayMs: number, loss: number): Promise<void> {
     await this.dropGroupFrames();
+    await this.#repeatFrames("access-point.py", delayMs, loss);
+  }
+
+  /** Makes the switch delay and lose all frames, in each direction. */
+  async makePoor(delayMs: number, loss: number): Promise<void> {
+    const chain = "chain c { type filter hook forward priority 0; drop; }";
+    await this.lan.switch.nft(`table bridge air { ${chain}; }`);
+    await this.#repeatFrames("poor-link.py", delayMs, loss);
+  }
+
+  async #repeatFrames(script: string, delayMs: number, loss: number): Promise<void> {
     const ports = this.lan.hosts.map((_, index) => `port0.${index + 1}`);
-    const program = ["test/release/mesh/access-point.py", `${delayMs}`, `${loss}`, ...ports];
+    const program = [`test/release/mesh/${script}`, `${delayMs}`, `${loss}`, ...ports];
     const [file, ...args] = this.lan.switch.command(["python3", ...program]);
     const child = spawn(file, args, { stdio: ["pipe", "pipe", "inherit"] });
     const closed = once(child, "close");

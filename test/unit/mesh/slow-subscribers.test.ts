@@ -94,6 +94,7 @@ describe.for(["mesh", "pubsub"] as const)("over %s", (transport) => {
     slow.callMs = 0;
     expect(findings.map(({ text }) => text)).toEqual([
       `archive has not kept up with ${Frame.name} from camera`,
+      `archive gets ${Alarm.name} from camera`,
     ]);
   });
 });

@@ -110,12 +110,13 @@ test("a receiver that reads nothing more is seen by the queue of its sender", {
   const queue = { limit: 2, policy: "drop-newest" };
   const { plexus: cellar, url } = await openPublisher("cellar", { queue });
   const office = await openMember("office", url);
-  office.react(Temperature, () => new Promise(() => {}), { queue: { limit: 1 } });
+  // The full handler of a pattern stops the connection.
+  office.reactRaw("dev.>", () => new Promise(() => {}), { queue: { limit: 1 } });
   await cellar.ready(Temperature);
   const long = "x".repeat(2_000_000);
   for (let count = 0; count < 24; count += 1) {
     await cellar.transmit(Temperature, long);
-    await new Promise(setImmediate);
+    await new Promise((resolve) => setTimeout(resolve, 10));
   }
   const fault = expect.objectContaining({ cause: "queue", state: "wrong" });
   expect(await findingsOf(topic, url)).toContainEqual(fault);

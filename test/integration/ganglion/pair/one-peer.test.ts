@@ -168,7 +168,7 @@ describe("a surplus connector", () => {
   test("does not take it from a peer that does not read because of its own slow reactant", async () => {
     const served = await peer();
     const gate = makeLatch();
-    served.react(Text, () => gate.opened, { queue: { limit: 1 } });
+    served.reactRaw(">", () => gate.opened, { queue: { limit: 1 } });
     for (let count = 0; count < 5; count++) await bound.transmit(Text, "slow");
     // One runs, one waits, the third has stopped the connection.
     await until("it reads no more", () => served.stats().received === 3);

@@ -160,7 +160,8 @@ describe("sums", () => {
   });
 
   test("at close, the sent messages are the delivered and the dropped ones of all nodes", async () => {
-    const publisher = await nodes.publisher({ queue: { limit: 3 }, sendHighWaterBytes: 1_000 });
+    const sendQueue = { limit: 3, policy: "drop-newest" } as const;
+    const publisher = await nodes.publisher({ queue: sendQueue, sendHighWaterBytes: 1_000 });
     const listeners = [];
     for (let count = 0; count < 4; count++) listeners.push(await nodes.listener([publisher]));
     for (const node of [publisher, ...listeners]) incidentsOf(node);
@@ -170,7 +171,7 @@ describe("sums", () => {
       await listener.react(Text, () => (index === 0 ? gate.opened : undefined), { queue }).ready;
     }
     for (let index = 0; index < 2_000; index++) {
-      void publisher.transmit(Text, `${index}`.repeat(20));
+      void publisher.transmit(Text, `${index}`.repeat(4_000));
       if (index % 500 === 0) await publisher.flush();
       if (index === 1_000) await listeners[1]?.close();
     }
@@ -284,6 +285,8 @@ describe("10,000 topics", { tags: "long" }, () => {
     const subscriber = await BareSubscriber.of(publisher, ends);
     subscriber.subscribe(...topics);
     await publisher.ready("dev.topic9999");
+    // That topic also matches the earlier prefixes.
+    await publisher.flush();
     const match = vi.spyOn(SubscriptionIndex.prototype, "match");
     const payload = bytes("");
     const publish = async (): Promise<number> => {

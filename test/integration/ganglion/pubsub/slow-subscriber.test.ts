@@ -165,13 +165,15 @@ describe("a slow subscriber", () => {
     expect(publisher.stats().dropped).toEqual({ "timed-out": 1 });
   });
 
-  test("with block makes the sender wait, which keeps no process alive whose publisher is unreferenced", async () => {
+  test("with block makes the sender wait, which adds no timer that keeps an unreferenced publisher alive", async () => {
     const { publisher } = await withSlow("block");
     const timerCount = (): number =>
       process.getActiveResourcesInfo().filter((kind) => kind === "Timeout").length;
     publisher.unref();
     const before = timerCount();
     const transmitted = publisher.transmit(Blob, numbered(1));
+    // The other subscriber has to confirm the message.
+    while (timerCount() > before) await turn();
     expect([timerCount(), await outcomeOf(transmitted)]).toEqual([before, "pending"]);
   });
 

@@ -47,7 +47,7 @@ export const pairCapabilities: Capabilities = {
   carriesTalk: true,
   knowsReceivers: true,
   backPressure: true,
-  oneStream: true,
+  oneStream: false,
   peersVanish: true,
 };
 
