@@ -34,10 +34,17 @@ export class MemoryStores {
       table.apply(change);
       shared.table.apply(change);
     };
+    const put: ValueLog["put"] = async (value) => {
+      const has = ({ topics }: ValueTable): boolean =>
+        topics.get(value.topic)?.get(value.key)?.payload === value.payload;
+      // A program also stores the mark that another has replaced its value, which is no new write.
+      if (has(table) && !has(shared.table)) table.apply(value);
+      else apply(value);
+    };
     return {
       path,
       topics: table.topics,
-      put: async (value) => apply(value),
+      put,
       delete: async (topic, key) => apply({ topic, key }),
       flush: async () => {},
       close: async () => {
