@@ -8,6 +8,7 @@ export const refusalHeader = "plexo-refusal";
 
 /** The connection below a WebSocket. */
 interface Connection {
+  readonly bytesRead?: number;
   ref?(): void;
   unref?(): void;
 }
@@ -47,6 +48,7 @@ export function openSocketOf(library: WsLibrary, { headers, ca }: NodeSocketOpti
     });
     return {
       ...adapted,
+      readBytes: () => connection?.bytesRead ?? 0,
       setReferenced: (isWanted) => {
         isReferenced = isWanted;
         applyReference();

@@ -5,6 +5,8 @@ import { UsageError } from "../util/errors.ts";
 export interface FrameSocket {
   /** Bytes that were sent, but have not reached the operating system. */
   bufferedBytes(): number;
+  /** All bytes that have arrived, including those of an incomplete frame. Browsers do not show them. */
+  readBytes?(): number;
   send(frame: Uint8Array | string): void;
   /** Resolves when the connection has closed. */
   close(code: number, reason?: string): Promise<void>;

@@ -70,6 +70,11 @@ class Link:
         self.url = ""
         self.is_up = True
         self.loses_replies = False
+        # The client's data waits while this is clear, and for a pause after each chunk.
+        self.is_flowing = asyncio.Event()
+        self.is_flowing.set()
+        self.pause_seconds = 0
+        self.request_count = 0
         self._writers = []
 
     def cut(self):
@@ -90,5 +95,9 @@ class Link:
     async def _copy(self, reader, writer, is_reply=False):
         with closing(writer):
             while data := await reader.read(65536):
+                if not is_reply:
+                    self.request_count += 1
+                    await self.is_flowing.wait()
+                    await asyncio.sleep(self.pause_seconds)
                 if not (is_reply and self.loses_replies):
                     writer.write(data)

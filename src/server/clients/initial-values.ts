@@ -1,8 +1,9 @@
 /** Sends the kept values with which a subscription with `kept` begins, if its type is not durable. */
 import type { SourceEntry } from "../../core/state.ts";
 import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
-import { changeNameOf, type MessageFeed, type Subscriber } from "./message-feed.ts";
+import { changeNameOf, type MessageFeed } from "./message-feed.ts";
 import type { Judged, StateFeed } from "./state-feed.ts";
+import type { Subscriber } from "./subscriber.ts";
 
 /** An entry that comes from a bucket has no doubts. */
 type Entry = SourceEntry<Uint8Array> & Partial<Pick<ViewedValue<unknown>, "doubts">>;

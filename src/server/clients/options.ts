@@ -53,6 +53,11 @@ const table: OptionTable<ClientServerOptions> = {
   subscriptionsMax: "a number",
 };
 
+/** It leaves room for base64, and for the lines before a large one. */
+export function frameBytesMaxOf({ messageBytesMax }: Settings): number {
+  return 2 * messageBytesMax + 2 ** 20;
+}
+
 /** @throws {UsageError} if an option is invalid. */
 export function clientSettingsOf(options: ClientServerOptions): Settings {
   checkOptions("ClientServer", options, table);

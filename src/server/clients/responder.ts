@@ -152,6 +152,7 @@ export class Responder {
     const number = ++this.#callCount;
     const call: Call = { resolve: undefined, early: undefined };
     const cancel = (): void => {
+      unqueue?.();
       if (this.#calls.delete(number)) output.send({ op: "cancel", call: number });
       if (this.#calls.size === 0) this.#onIdle?.();
     };
@@ -161,7 +162,7 @@ export class Responder {
     const sentAtMs = sentAt?.getTime();
     const deadlineMs = this.#clock.clientMsOf(context.startByMs ?? Number.POSITIVE_INFINITY);
     const lateMs = this.#clock.clientMsOf(systemClock.nowMs() + stallMs);
-    output.send(
+    const unqueue = output.sendInOrder(
       { op: "request", id, call: number, deadlineMs, lateMs, sender, sentAtMs, isBase64 },
       text,
     );

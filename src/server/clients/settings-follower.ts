@@ -11,8 +11,9 @@ import {
 } from "../../protocol/kept/handler-filter.ts";
 import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
 import { sendKept } from "./initial-values.ts";
-import type { MessageFeed, Subscriber } from "./message-feed.ts";
+import type { MessageFeed } from "./message-feed.ts";
 import type { Judged, StateFeed, StateReader } from "./state-feed.ts";
+import type { Subscriber } from "./subscriber.ts";
 
 /** The state can be ahead of the messages, and must not overtake them. So a key must be quiet first. */
 const quietMs = 1_000;

@@ -16,7 +16,12 @@ async function connectToScript() {
   const server = new WebSocketServer({ host: "127.0.0.1", port: 0 });
   await once(server, "listening");
   const client = connect(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`);
-  onTestFinished(() => client.close({ lingerMs: 0 }).then(() => server.close()));
+  onTestFinished(() =>
+    client
+      .close({ lingerMs: 0 })
+      .catch(() => {})
+      .then(() => server.close()),
+  );
   const [socket] = (await once(server, "connection")) as [WebSocket];
   await once(socket, "message");
   return { client, socket };

@@ -48,7 +48,7 @@ test.each(["asks", "answers"])(
     const keys = ["A"];
     const authorize = () => ({ ...everything, receive: [{ type: Temperature, keys }] });
     const site = await serve({ authorize, types: [Temperature] });
-    const { client } = await visit(site);
+    const { client, relay } = await visit(site);
     for (const tank of ["A", "B"]) await site.plexus.transmit(Temperature, { tank, celsius: 9 });
     const state = client.state(Temperature);
     await state.ready;
@@ -61,9 +61,9 @@ test.each(["asks", "answers"])(
     keys.push("B");
     site.clients.clients[0].reauthorize();
     const late = client.ask(SetTarget, { tank: "A", celsius: 8 });
-    await expect(late).rejects.toMatchObject({ reason: "busy" });
+    await relay.holdFrom("isRepeatable").then((release) => release());
     gate.open();
-    expect(await reply).toBe("set");
+    expect(await Promise.all([reply, late])).toEqual(["set", "set"]);
     await expect.poll(() => state.entry("B")).toBeDefined();
   },
 );

@@ -100,7 +100,7 @@ describe("publishing", () => {
     await expect(
       client.transmit(Tick, 2, { signal: AbortSignal.timeout(1) }),
     ).rejects.toMatchObject({ name: "TimeoutError" });
-    await client.close({ lingerMs: 1 });
+    await expect(client.close({ lingerMs: 1 })).rejects.toThrow("messages may be lost");
     expect(dropReasons(incidents)).toEqual(["timed-out", "aborted", "closed"]);
     await expect(client.transmit(Tick, 3)).rejects.toMatchObject({ code: "PLEXO_CLOSED" });
   });

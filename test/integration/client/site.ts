@@ -64,7 +64,12 @@ export async function visit(site: Site, options: ClientOptions = {}): Promise<Vi
     retryMaxMs: 50,
     ...options,
   });
-  onTestFinished(() => client.close({ lingerMs: 0 }).then(() => relay.close()));
+  onTestFinished(() =>
+    client
+      .close({ lingerMs: 0 })
+      .catch(() => {})
+      .then(() => relay.close()),
+  );
   const incidents: Incident[] = [];
   client.on("incident", (incident) => void incidents.push(incident));
   const state = (): string => client.status.getSnapshot().state;

@@ -77,7 +77,7 @@ async function openPlexus(url: string): Promise<Plexus> {
 function openPage(port: number): ReturnType<typeof connect> {
   const page = connect(`ws://127.0.0.1:${port}`);
   page.on("incident", ignore);
-  onTestFinished(() => page.close());
+  onTestFinished(() => page.close({ lingerMs: 0 }).catch(() => {}));
   return page;
 }
 

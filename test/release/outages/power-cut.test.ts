@@ -59,7 +59,7 @@ test.concurrent.for(variants)(
     const serviceLines = () => printed<{ fresh?: string; opened?: number }>(service);
 
     const page = connect(`ws://${laptop.address}`, { token: laptop.token });
-    context.onTestFinished(() => page.close());
+    context.onTestFinished(() => page.close({ lingerMs: 0 }).catch(() => {}));
     // It would print a warning for each outage.
     page.on("incident", () => {});
     const tanks = page.state(Temperature);

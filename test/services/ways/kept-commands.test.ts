@@ -69,7 +69,7 @@ describe.each(Object.keys(transports))("over %s", (transport) => {
       const stop = await serve(url, [toPanel, toPump]);
       const client = connect(`ws://127.0.0.1:${toPump.address.port}`, { retryMaxMs: 500 });
       client.on("incident", () => {});
-      defer(() => client.close({ lingerMs: 0 }));
+      defer(() => client.close({ lingerMs: 0 }).catch(() => {}));
       const inClient = await runCommands(client);
       const panelUrl = `ws://127.0.0.1:${toPanel.address.port}`;
       const panel = await ways.get(way).start({ url: panelUrl, sleeps: false, defer });

@@ -16,7 +16,7 @@ export async function startPlexus({ url, newStore, defer }: DriverOptions): Prom
 
 export async function startClient({ url, token, sleeps, defer }: DriverOptions): Promise<Driver> {
   const client = connect(url, { name: "device", token, sleeps, retryMinMs: 10, retryMaxMs: 50 });
-  defer(() => client.close({ lingerMs: 0 }));
+  defer(() => client.close({ lingerMs: 0 }).catch(() => {}));
   // A client has no flush, but its server handles commands in order.
   return driverOf(client, async () => {
     const subscription = client.react(Sample, () => {});

@@ -113,7 +113,7 @@ export async function subscribe(served: Served) {
   const { socketUrl: url, token } = served;
   const client = connect(url, { token });
   client.on("incident", () => {});
-  onTestFinished(() => client.close({ lingerMs: 0 }));
+  onTestFinished(() => client.close({ lingerMs: 0 }).catch(() => {}));
   const plexus = quietPlexus({ ganglia: [new WebSocketGanglion({ url, token })] });
   for (const type of types) {
     client.react(type, (value) => void (texts.client += JSON.stringify(value)));

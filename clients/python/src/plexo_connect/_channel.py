@@ -9,6 +9,7 @@ from copy import copy
 from typing import Any, Protocol
 from weakref import WeakKeyDictionary
 
+from ._flow import Flow, SendWindow
 from ._lines import Header, format_line, now_ms
 from ._scheduler import Scheduler
 from .errors import PlexoError, RefusedError, TransportError
@@ -38,6 +39,11 @@ class Channel:
     def __init__(self) -> None:
         self.is_connected = False
         self.heard_ms = 0
+        # When the server has last shown that it takes data.
+        self.progress_ms = 0
+        # How often the window has opened, or the connection has ended.
+        self.open_count = 0
+        self.flow = Flow(self.send_ahead, None)
         self.problem = "the server has not responded"
         self.failure: PlexoError | None = TransportError(
             'await the client, or use it in "async with"'
@@ -82,8 +88,24 @@ class Channel:
     def send(self, line: bytes) -> None:
         """Do nothing while disconnected: each part sends what it needs on the next connection."""
         if self.is_connected:
-            self._lines.append(line)
-            self._has_lines.set()
+            self.flow.write(line)
+
+    def send_ahead(self, line: bytes) -> None:
+        """Pass the lines that wait for the window."""
+        self._lines.append(line)
+        self._has_lines.set()
+
+    def marked(self) -> None:
+        """The server has confirmed a mark."""
+        self.progress_ms = now_ms()
+        self.flow.confirm()
+        if self.flow.is_open:
+            self.open_count += 1
+        self.notify()
+
+    def has_room(self, open_count: int) -> bool:
+        """Whether the window is open, or has been since `open_count` had this value."""
+        return self.flow.is_open or self.open_count != open_count
 
     async def take_lines(self) -> list[bytes]:
         """Return the lines of at least one event-loop tick."""
@@ -120,7 +142,8 @@ class Channel:
         if self.receivers.pop(command_id, None) is not None:
             self.send(format_line("end", id=command_id))
 
-    def connected(self, message_bytes_max: int) -> None:
+    def connected(self, message_bytes_max: int, window: SendWindow | None) -> None:
+        self.flow = Flow(self.send_ahead, window)
         self.is_connected = True
         self.message_bytes_max = message_bytes_max
         for _, line in self._declarations.values():
@@ -130,10 +153,12 @@ class Channel:
         self.notify()
 
     def disconnected(self) -> None:
+        self._lines.clear()
         if not self.is_connected:
             return
         self.is_connected = False
-        self._lines.clear()
+        self.flow = Flow(self.send_ahead, None)
+        self.open_count += 1
         for call in self.calls.values():
             call.cancel()
         self.calls.clear()

@@ -14,6 +14,9 @@ from .errors import AnswerError, NoAnswerError, PlexoError, RefusedError
 
 Header = dict[str, Any]
 
+MARK = b'{"op":"mark"}'
+MARKED = b'{"op":"marked"}'
+
 _FRAME_BYTES = 64 * 1024
 
 
@@ -39,16 +42,23 @@ def join_frames(lines: list[bytes]) -> Iterator[bytes]:
     start = size = 0
     for end, line in enumerate(lines, 1):
         size += len(line)
-        if size >= _FRAME_BYTES or end == len(lines):
+        if size >= _FRAME_BYTES or line is MARK or end == len(lines):
             yield b"\n".join(lines[start:end])
             start, size = end, 0
 
 
-def split_frame(frame: bytes) -> Iterator[tuple[Header, bytes]]:
+def split_frame(frame: bytes, parts: list[bytes]) -> Iterator[tuple[Header, bytes]]:
+    """`parts` holds the beginning of the next payload from one frame to the next."""
     for line in frame.split(b"\n"):
         if line:
-            text, _, payload = line.partition(b"\t")
+            text, tab, payload = line.partition(b"\t")
             header = _parse(text)
+            if header["op"] == "part":
+                parts.append(payload)
+                continue
+            if parts and tab:
+                payload = b"".join([*parts, payload])
+                parts.clear()
             yield header, b64decode(payload) if header.get("isBase64") else payload
 
 

@@ -19,7 +19,7 @@ from ._system_calls import read_chunk
 from .errors import TransportError
 
 _START_SECONDS_MAX = 60
-_STOP_SECONDS_MAX = 10
+_STOP_MS_MAX = 10_000
 _HEALTH_SECONDS_MAX = 5
 _HEALTH_TRIES = 30
 
@@ -49,6 +49,7 @@ class PrivateServer:
         self._command = _command_line(arguments)
         self._cleanup = AsyncExitStack()
         self._process: Popen[bytes] | None = None
+        self._stop_ms_max: float | None = _STOP_MS_MAX
         self._port = 0
         self._token = ""
         self._last_output: deque[str] = deque(maxlen=10)
@@ -78,8 +79,9 @@ class PrivateServer:
             await asyncio.sleep(0.1)
         raise TransportError(" ".join(["the transport is not open.", *self._last_output]))
 
-    async def stop(self) -> str | None:
+    async def stop(self, limit_ms: float | None = _STOP_MS_MAX) -> str | None:
         """Return the problem if the server has failed, as it does after losing a message."""
+        self._stop_ms_max = limit_ms
         process, self._process = self._process, None
         await self._cleanup.aclose()
         if process is None or process.returncode == 0:
@@ -109,7 +111,7 @@ class PrivateServer:
         self._cleanup.enter_context(process.stdout)
         self._cleanup.enter_context(process.stderr)
         relay = asyncio.create_task(self._relay(process.stderr))
-        self._cleanup.push_async_callback(_end, process, lifeline, relay)
+        self._cleanup.push_async_callback(lambda: _end(process, lifeline, relay, self._stop_ms_max))
         return process.stdout
 
     async def _relay(self, output: IO[bytes]) -> None:
@@ -141,11 +143,13 @@ async def _read_line(output: IO[bytes]) -> str:
     return line.decode(errors="replace")
 
 
-async def _end(process: Popen[bytes], lifeline: FileIO, relay: asyncio.Task[None]) -> None:
+async def _end(
+    process: Popen[bytes], lifeline: FileIO, relay: asyncio.Task[None], limit_ms: float | None
+) -> None:
     lifeline.close()
     try:
         with suppress(TimeoutError):
-            async with asyncio.timeout(_STOP_SECONDS_MAX):
+            async with asyncio.timeout(None if limit_ms is None else limit_ms / 1000):
                 await relay
                 await _wait_for_exit(process)
     finally:

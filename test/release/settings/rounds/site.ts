@@ -129,7 +129,7 @@ export class Site implements AsyncDisposable {
   async #openPage(): Promise<void> {
     this.pageLink = await this.#link("the page to its replica", portOf(this.replicas[0]));
     this.page = connect(`ws://${this.pageLink.address}`, { retryMinMs: 50, retryMaxMs: 500 });
-    this.#defer(() => this.page.close({ lingerMs: 0 }));
+    this.#defer(() => this.page.close({ lingerMs: 0 }).catch(() => {}));
   }
 
   async #startReaders(isShared: boolean): Promise<void> {

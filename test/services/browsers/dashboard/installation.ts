@@ -73,7 +73,7 @@ class Device {
     this.tank = tank;
     this.client = connect(url, { token: tank, retryMaxMs: 500 });
     this.client.on("incident", ({ message }) => this.incidents.push(message));
-    onTestFinished(() => this.client.close({ lingerMs: 0 }));
+    onTestFinished(() => this.client.close({ lingerMs: 0 }).catch(() => {}));
   }
 
   /** Its responder names no keys, so only the server's permissions limit it. */

@@ -311,7 +311,7 @@ function connectClient(site: Site, { socketUrl }: Replica): Client {
   const client = connect(socketUrl, { token });
   client.on("incident", () => {});
   // Otherwise the client would repeat an unconfirmed change after the restart.
-  site.onKill(() => client.close({ lingerMs: 0 }));
+  site.onKill(() => client.close({ lingerMs: 0 }).catch(() => {}));
   return client;
 }
 

@@ -119,7 +119,7 @@ export class Site {
       retryMaxMs: 200,
     });
     client.on("incident", () => {});
-    this.#defer(() => client.close({ lingerMs: 0 }));
+    this.#defer(() => client.close({ lingerMs: 0 }).catch(() => {}));
     return client;
   }
 
