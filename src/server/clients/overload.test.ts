@@ -42,7 +42,7 @@ function makeLink() {
     async run(seconds: number, publish = () => {}): Promise<void> {
       for (const endsMs = nowMs + seconds * 1_000; nowMs < endsMs; nowMs += stepMs) {
         if (nowMs % 100 === 0) publish();
-        if (nowMs % 1_000 === 500) output.overload.tick();
+        if (nowMs % 1_000 === 500) output.tick();
         output.flush();
         vi.advanceTimersByTime(stepMs);
         if (!link.isStalled) carry();
@@ -69,7 +69,7 @@ function makeLink() {
 
 test.each([
   [300_000, 1, 700],
-  [10_000, 30, 200],
+  [10_000, 30, 250],
   [110_000, 1, 1_000],
 ])(
   "messages of %i bytes that keep overloading it are dropped and counted",

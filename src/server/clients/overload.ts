@@ -53,11 +53,11 @@ export class Overload {
     if (load !== undefined) load.hasDropped = true;
   }
 
-  /** The client has taken data. @param isIdle True if nothing waits, and the link has room. */
-  progressed(isIdle: boolean): void {
+  /** The client has taken data. @param isLinkBusy True if more is on its way. */
+  progressed(isCongested: boolean, isLinkBusy: boolean): void {
     this.#hasProgressed = true;
-    if (!isIdle) return;
-    this.#hasBeenIdle = true;
+    if (isCongested) return;
+    this.#hasBeenIdle ||= !isLinkBusy;
     for (const [lane, { bytesMax }] of this.#loads)
       if (bytesMax === undefined) this.#loads.delete(lane);
   }
@@ -67,9 +67,9 @@ export class Overload {
   }
 
   /** Call it once a second. It ends a period, unless the client is stalled, for which no type is to blame. */
-  tick(): void {
+  tick(isCongested: boolean): void {
     if (this.#loads.size > 0) {
-      if (!this.#hasProgressed) return;
+      if (isCongested && !this.#hasProgressed) return;
       this.#countExcesses();
       for (const [lane, load] of this.#loads) this.#adjust(lane, load);
     }
