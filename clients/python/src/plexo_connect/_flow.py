@@ -5,7 +5,6 @@
 
 from collections import deque
 from collections.abc import Callable
-from math import inf
 
 from ._lines import MARK, now_ms
 
@@ -22,7 +21,7 @@ _PART_BYTES = 16 * 1024
 class SendWindow:
     """Limits the bytes in flight to what the server takes in two round trips and a short delay."""
 
-    def __init__(self, round_trip_ms: float = inf) -> None:
+    def __init__(self, round_trip_ms: float) -> None:
         # For each mark: the bytes sent, the bytes confirmed, and the time.
         self._marks: deque[tuple[int, int, int]] = deque()
         self._sent = self._marked = self._confirmed = 0
@@ -46,13 +45,19 @@ class SendWindow:
         """The server has taken everything up to the oldest mark. Call `sent` afterwards."""
         if not self._marks:
             return
-        self._confirmed, earlier, sent_ms = self._marks.popleft()
+        confirmed, earlier, sent_ms = self._marks.popleft()
+        # A link that lets a short burst pass at once must not inflate the window.
+        grown = self._bytes_max + confirmed - self._confirmed
+        self._confirmed = confirmed
         took_ms = max(1, now_ms() - sent_ms)
+        # So few bytes hardly delay a mark: the route has become longer, or others fill its queues.
+        if confirmed - earlier <= 1.25 * _BYTES_MIN:
+            self._round_trip_ms += (took_ms - self._round_trip_ms) / 4
         self._round_trip_ms = min(self._round_trip_ms, took_ms)
         span_ms = _GAIN * self._round_trip_ms + _DELAY_MS
         # A quick confirmation of few bytes shows only that the client had little to send.
         least = self._bytes_max if took_ms <= span_ms else _BYTES_MIN
-        wanted = (self._confirmed - earlier) / took_ms * span_ms
+        wanted = min(grown, (confirmed - earlier) / took_ms * span_ms)
         self._bytes_max = min(_BYTES_MAX, max(least, wanted))
         self._mark_bytes = min(_MARK_BYTES_MAX, self._bytes_max / _MARKS_PER_WINDOW)
 
