@@ -59,7 +59,7 @@ async def test_a_value_is_not_fresh_before_the_queue_has_arrived(client, remote,
         await remote.transmit(types.count, count)
     await remote.withdraw(types.heat, "A")
     link.is_up = True
-    await until(lambda: len(seen) == 3_000 and state.fresh("B"))
+    await until(lambda: len(seen) == 3_000 and state.fresh("B") and state.entry("A") is None)
     assert list(state.entries()) == ["B"]
     assert [entries for entries in seen if "A" in entries and not entries["A"].is_stale] == []
 
