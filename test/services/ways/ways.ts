@@ -23,17 +23,19 @@ export const ways: ReadonlyMap<WayName, Way> = new Map([
   ["Python, `mesh://`", { listen: listenOnMesh, start: startPython }],
 ]);
 
-/** Beyond this backlog in a socket, a `ClientServer` queues messages. */
-const congestedBytes = 256 * 1024;
-
 export async function listenForClients(plexus: Plexus): Promise<Entrance> {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const clients = new ClientServer(plexus, { server, types: [Setting] });
   const sockets: Socket[] = [];
+  const written: number[] = [];
   server.on("connection", (socket) => sockets.push(socket));
   return {
-    isFull: () => sockets.some(({ writableLength }) => writableLength > congestedBytes),
+    // The server's window is not visible. It is closed if two further messages have added no byte.
+    isFull() {
+      written.push(sockets.reduce((sum, { bytesWritten }) => sum + bytesWritten, 0));
+      return written.at(-1) === written.at(-3);
+    },
     port: (server.address() as AddressInfo).port,
     urlThrough: (port) => `ws://127.0.0.1:${port}`,
     close: () => clients.close().then(() => void server.close()),
