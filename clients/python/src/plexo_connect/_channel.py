@@ -144,6 +144,8 @@ class Channel:
 
     def connected(self, message_bytes_max: int, window: SendWindow | None) -> None:
         self.flow = Flow(self.send_ahead, window)
+        # Only the first connection is progress, because a server may keep closing them.
+        self.progress_ms = self.progress_ms or now_ms()
         self.is_connected = True
         self.message_bytes_max = message_bytes_max
         for _, line in self._declarations.values():
