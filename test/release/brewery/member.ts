@@ -57,7 +57,10 @@ const roles: Record<string, () => Promise<unknown>> = {
 };
 await roles[roleOf(place)]();
 host.isResting = true;
-await node.close();
+await node.close().catch((cause: unknown) => {
+  // A client that closes during an outage has reported its losses as incidents.
+  if (server === undefined) throw cause;
+});
 clearInterval(keepAlive);
 
 async function openPlexus(): Promise<Plexus> {
