@@ -1,5 +1,5 @@
 /** Fills a stalled connection with numbered messages, and fails unless it becomes full. */
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextImmediate, setTimeout as sleep } from "node:timers/promises";
 import type { Driver } from "./driver.ts";
 import type { Site } from "./site.ts";
 import type { Reading, Type } from "./types.ts";
@@ -23,22 +23,24 @@ export function staysPending(promise: Promise<unknown>): Promise<boolean> {
 
 /**
  * Stalls the link, and publishes at the site until messages wait in its send queue.
- * @returns The values sent.
+ * @returns The values sent, and a promise until all calls of `transmit` have resolved.
  */
 export async function fillFromSite(
   { expect, plexus, relay, isFull }: Site,
   typeOf: (value: number) => Type,
-): Promise<number[]> {
+): Promise<{ sent: number[]; accepted: Promise<unknown> }> {
   relay.stall();
   const sent: number[] = [];
+  const calls: Promise<void>[] = [];
   const send = (value: number): Promise<void> => {
     sent.push(value);
-    return plexus.transmit(typeOf(value), readingOf(typeOf(value), value));
+    calls.push(plexus.transmit(typeOf(value), readingOf(typeOf(value), value)));
+    return nextImmediate();
   };
   while (!isFull() && sent.length < countMax) await send(sent.length);
   for (let left = queuedCount; left > 0; left--) await send(sent.length);
   expect(isFull(), "the connection is full").toBe(true);
-  return sent;
+  return { sent, accepted: Promise.all(calls) };
 }
 
 /**

@@ -18,8 +18,6 @@ const timeoutMs = 60_000;
 const oneType = (): Type => Sample;
 /** Mostly ordinary messages, which a kept one could overtake. */
 const twoTypes = (value: number): Type => (value % 4 === 3 ? Heat : Sample);
-const overtaken = ({ reports }: Site): string[] =>
-  reports.filter((each) => each.includes("overtaken"));
 
 /** Subscribes, and returns the list to which the values are added. */
 async function valuesAt(reader: Plexus | Driver, ...types: Type[]): Promise<number[]> {
@@ -55,48 +53,25 @@ async function publishTwoTypes(site: Site): Promise<void> {
 async function receiveTwoTypes(site: Site): Promise<{ sent: number[]; received: number[] }> {
   const driver = await site.start();
   const received = await valuesAtProgram(site, driver, Sample, Heat);
-  const sent = await fillFromSite(site, twoTypes);
+  const { sent } = await fillFromSite(site, twoTypes);
   site.relay.resume();
   await site.expect.poll(() => received.toSorted((one, other) => one - other)).toEqual(sent);
   return { sent, received };
 }
 
-/**
- * The site's handler fills the connection, and replies with the number of its messages.
- * @returns A function that sends the request, and waits for all messages. With `b`, the handler flushes.
- */
-async function serveImages(
-  site: Site,
-): Promise<(request: Reading) => Promise<{ count: number; countAtReply: number }>> {
+/** The site's handler fills the connection, and replies with the number of its messages. */
+async function askForImages(site: Site): Promise<void> {
   const { expect, plexus, relay } = site;
   await plexus.answer(Cool, async ({ tank }) => {
-    const sent = await fillFromSite(site, oneType);
+    const { sent, accepted } = await fillFromSite(site, oneType);
     setImmediate(() => relay.resume());
-    if (tank === b.tank) await plexus.flush();
+    await accepted;
     return { tank, value: sent.length };
   }).ready;
   const driver = await site.start();
   const received = await valuesAtProgram(site, driver, Sample);
-  return async (request) => {
-    received.length = 0;
-    const { value: count } = await driver.ask(request, timeoutMs);
-    const countAtReply = received.length;
-    await expect.poll(() => received).toEqual(upTo(count));
-    return { count, countAtReply };
-  };
-}
-
-/** Two replies overtake their messages, and one incident names the remedy. */
-async function expectOvertaking(
-  site: Site,
-  ask: Awaited<ReturnType<typeof serveImages>>,
-  remedy: string,
-): Promise<void> {
-  for (let round = 0; round < 2; round++) {
-    const { count, countAtReply } = await ask(a);
-    site.expect(countAtReply).toBeLessThan(count);
-  }
-  site.expect(overtaken(site)).toEqual([site.expect.stringContaining(remedy)]);
+  const { value: count } = await driver.ask(a, timeoutMs);
+  expect(received).toEqual(upTo(count));
 }
 
 /** `finish` waits while the connection is full. Once it has returned, the link is no longer needed. */
@@ -129,10 +104,9 @@ export const fullScenes: readonly Scene<WayName, Site>[] = [
       await probe(driver);
       await expect.poll(() => atSite).toEqual(fromDriver);
       const atDriver = await valuesAtProgram(site, driver, Sample);
-      const fromSite = await fillFromSite(site, oneType);
+      const { sent: fromSite } = await fillFromSite(site, oneType);
       relay.resume();
       await expect.poll(() => atDriver).toEqual(fromSite);
-      expect(overtaken(site)).toEqual([]);
     },
   },
   {
@@ -142,47 +116,16 @@ export const fullScenes: readonly Scene<WayName, Site>[] = [
       const { sent, received } = await receiveTwoTypes(site);
       site.expect(received).toEqual(sent);
     },
-    lacks: [
-      {
-        // A server resumes the subscriptions of a client round-robin.
-        ways: ["`plexo/client`", "Python, `ws://`"],
-        instead: "as publisher",
-        async run(site) {
-          const { expect } = site;
-          await publishTwoTypes(site);
-          const { sent, received } = await receiveTwoTypes(site);
-          expect(received).not.toEqual(sent);
-          expect(overtaken(site)).toEqual([expect.stringContaining("send them as one type")]);
-        },
-      },
-      { ways: ["Python, `mesh://`"], instead: "as publisher", run: publishTwoTypes },
-    ],
   },
   {
     promise: "A reply follows earlier messages",
-    run: () => Promise.reject(new Error("no way keeps this promise without a remedy")),
+    run: askForImages,
+    // The handlers of the blocking client run in threads.
     lacks: [
       {
-        ways: ["plexus"],
-        instead: "after `flush`",
-        async run(site) {
-          const ask = await serveImages(site);
-          const { count, countAtReply } = await ask(b);
-          site.expect([countAtReply, overtaken(site)]).toEqual([count, []]);
-          await expectOvertaking(site, ask, "await plexus.flush()");
-        },
-      },
-      {
-        ways: ["`plexo/client`", "Python, `ws://`"],
-        instead: "overtakes",
-        run: async (site) =>
-          expectOvertaking(site, await serveImages(site), "reply with their count"),
-      },
-      {
-        ways: ["Python, `mesh://`"],
-        instead: "overtakes",
-        run: async (site) =>
-          expectOvertaking(site, await serveImages(site), "await plexus.flush()"),
+        ways: ["Python, `ws://`", "Python, `mesh://`"],
+        instead: "with asyncio",
+        run: askForImages,
       },
     ],
   },

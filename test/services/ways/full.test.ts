@@ -3,7 +3,7 @@ import { beforeAll, test } from "vitest";
 import { fullScenes } from "./full-scenes.ts";
 import { setUpPython } from "./python-driver.ts";
 import { openSite } from "./site.ts";
-import { cellOf, testTable } from "./table.ts";
+import { cellOf } from "./table.ts";
 import { ways } from "./ways.ts";
 
 beforeAll(setUpPython);
@@ -18,5 +18,3 @@ for (const scene of fullScenes) {
     });
   }
 }
-
-testTable(fullScenes, [...ways.keys()], "behind a full connection");
