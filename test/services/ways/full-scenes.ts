@@ -15,6 +15,8 @@ import { a, b, Cool, Heat, type Reading, Sample, type Type } from "./types.ts";
 import type { WayName } from "./ways.ts";
 
 const timeoutMs = 60_000;
+/** Each handler of a blocking client has its own thread. */
+const inThreads = ["Python, `ws://`", "Python, `mesh://`"] as const;
 const oneType = (): Type => Sample;
 /** Mostly ordinary messages, which a kept one could overtake. */
 const twoTypes = (value: number): Type => (value % 4 === 3 ? Heat : Sample);
@@ -60,7 +62,7 @@ async function receiveTwoTypes(site: Site): Promise<{ sent: number[]; received: 
 }
 
 /** The site's handler fills the connection, and replies with the number of its messages. */
-async function askForImages(site: Site): Promise<void> {
+async function askForImages(site: Site): Promise<{ count: number; countAtReply: number }> {
   const { expect, plexus, relay } = site;
   await plexus.answer(Cool, async ({ tank }) => {
     const { sent, accepted } = await fillFromSite(site, oneType);
@@ -71,7 +73,9 @@ async function askForImages(site: Site): Promise<void> {
   const driver = await site.start();
   const received = await valuesAtProgram(site, driver, Sample);
   const { value: count } = await driver.ask(a, timeoutMs);
-  expect(received).toEqual(upTo(count));
+  const countAtReply = received.length;
+  await expect.poll(() => received).toEqual(upTo(count));
+  return { count, countAtReply };
 }
 
 /** `finish` waits while the connection is full. Once it has returned, the link is no longer needed. */
@@ -116,16 +120,19 @@ export const fullScenes: readonly Scene<WayName, Site>[] = [
       const { sent, received } = await receiveTwoTypes(site);
       site.expect(received).toEqual(sent);
     },
+    lacks: [{ ways: inThreads, instead: "as publisher", run: publishTwoTypes }],
   },
   {
     promise: "A reply follows earlier messages",
-    run: askForImages,
-    // The handlers of the blocking client run in threads.
+    async run(site) {
+      const { count, countAtReply } = await askForImages(site);
+      site.expect(countAtReply).toBe(count);
+    },
     lacks: [
       {
-        ways: ["Python, `ws://`", "Python, `mesh://`"],
+        ways: inThreads,
         instead: "with asyncio",
-        run: askForImages,
+        run: async (site) => void (await askForImages(site)),
       },
     ],
   },
