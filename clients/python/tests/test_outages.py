@@ -164,3 +164,16 @@ async def test_a_script_that_loses_its_message_does_not_exit_with_success(link, 
     link.cut()
     with pytest.raises(TransportError, match="unconfirmed messages: 1"):
         await asyncio.to_thread(script)
+
+
+async def test_a_publisher_goes_on_while_the_server_confirms_nothing(
+    remote, link, types, monkeypatch
+):
+    monkeypatch.setattr("plexo_connect._outbox._STALL_SECONDS", 0.05)
+    link.loses_replies = True
+    for _ in range(10):
+        await remote.transmit(types.note, "x" * 100_000)
+    assert remote.is_connected
+    link.cut()
+    link.is_up = True
+    await remote.flush()

@@ -94,9 +94,8 @@ class Program:
 
     def transmit(self, topic, readings):
         for reading in readings:
-            self.client.transmit(types[topic], unchecked(topic, reading))
-        if types[topic].durable:
-            self.flush()
+            timeout_ms = 60_000 if types[topic].durable else None
+            self.client.transmit(types[topic], unchecked(topic, reading), timeout_ms=timeout_ms)
 
     def withdraw(self, topic, key):
         self.client.withdraw(types[topic], key)
