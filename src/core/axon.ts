@@ -9,6 +9,7 @@ import {
   type ReadyOptions,
   type TransmitOptions,
 } from "./ganglion.ts";
+import type { Impulse } from "./impulse.ts";
 import { checkNeuron, type Neuron } from "./neuron.ts";
 import { type QueueOptions, queueOptionTable } from "./queue.ts";
 import type { RawReactant, Reactant, ReactOptions } from "./reactant.ts";
@@ -98,6 +99,9 @@ export class Axon<T> implements AsyncIterable<T> {
   /**
    * Iterates over every value that arrives from now on. The iteration ends on `break`, when the
    * signal aborts, or when the ganglion closes.
+   *
+   * A job of a service is acked when the loop asks for the next value. If the loop ends by an error,
+   * `break` or `return`, the job fails and is retried, so abort the signal to stop after a job.
    */
   values(options: ValuesOptions = {}): AxonValues<T> {
     checkOptions("values", options, valuesOptionTable);
@@ -145,17 +149,30 @@ export class Axon<T> implements AsyncIterable<T> {
   }
 }
 
-/** The iterator of `values()`. Its reactant stays busy until the consumer takes the value. */
+/** A call of the iterator's reactant that has not ended. */
+interface Call<T> {
+  readonly value: T;
+  readonly isJob: boolean;
+  resolve(result?: typeof untaken): void;
+  reject(cause: Error): void;
+}
+
+/**
+ * The iterator of `values()`. Its reactant stays busy until the consumer takes the value, or for a job
+ * until the consumer asks for the next.
+ */
 class Values<T> implements AxonValues<T> {
   readonly #subscription: Subscription;
   // At most one value is held here; further ones are in the reactant's queue.
-  #held: { readonly value: T; settle(result?: typeof untaken): void } | undefined;
+  #held: Call<T> | undefined;
+  /** The job that the consumer works on. */
+  #running: Call<T> | undefined;
   // Pending `next()` calls, in order; empty while a value is held.
   readonly #pendingReads: ((result: IteratorResult<T>) => void)[] = [];
   #ended = false;
 
   constructor(axon: Axon<T>, options: ValuesOptions) {
-    this.#subscription = axon.react((value) => this.#take(value), options);
+    this.#subscription = axon.react((value, impulse) => this.#take(value, impulse), options);
     void this.#subscription.ended.then(() => this.#end());
   }
 
@@ -164,10 +181,13 @@ class Values<T> implements AxonValues<T> {
   }
 
   next(): Promise<IteratorResult<T>> {
+    this.#running?.resolve();
+    this.#running = undefined;
     const held = this.#held;
     if (held !== undefined) {
       this.#held = undefined;
-      held.settle();
+      if (held.isJob) this.#running = held;
+      else held.resolve();
       return Promise.resolve({ done: false, value: held.value });
     }
     if (this.#ended) return Promise.resolve({ done: true, value: undefined });
@@ -179,8 +199,14 @@ class Values<T> implements AxonValues<T> {
   return(): Promise<IteratorResult<T>> {
     this.#subscription.unsubscribe();
     this.#end();
-    this.#held?.settle(untaken);
-    this.#held = undefined;
+    this.#held?.resolve(untaken);
+    // A loop calls this method in the same way for `break` and for an error in its body.
+    this.#running?.reject(
+      new Error(
+        "the loop has ended during a job; to stop after a job, abort the signal of values()",
+      ),
+    );
+    this.#held = this.#running = undefined;
     return Promise.resolve({ done: true, value: undefined });
   }
 
@@ -188,16 +214,17 @@ class Values<T> implements AxonValues<T> {
     return this;
   }
 
-  #take(value: T): void | Promise<unknown> {
+  #take(value: T, { receipt }: Impulse<T>): void | Promise<unknown> {
     // An `aroundHandler` hook may have delayed this call.
     if (this.#ended) return Promise.resolve(untaken);
     const read = this.#pendingReads.shift();
-    if (read !== undefined) {
-      read({ done: false, value });
-      return undefined;
-    }
-    return new Promise((resolve) => {
-      this.#held = { value, settle: resolve };
+    read?.({ done: false, value });
+    const isJob = receipt?.isShared === true;
+    if (read !== undefined && (!isJob || this.#pendingReads.length > 0)) return undefined;
+    return new Promise((resolve, reject) => {
+      const call = { value, isJob, resolve, reject };
+      if (read === undefined) this.#held = call;
+      else this.#running = call;
     });
   }
 
