@@ -159,7 +159,6 @@ export interface OtherIncident extends IncidentBase {
     | "readings-doubled"
     | "readings-withheld"
     | "never-expires"
-    | "unreplicated"
     | "option-ignored"
     | "slow-subscriber"
     | "slow-handler";

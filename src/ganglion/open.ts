@@ -59,7 +59,7 @@ type OpenableOf<Url extends string> = Url extends `${infer Scheme extends keyof 
  *   default port is 4222. Parameters: `prefix=SUBJECT` is prepended to all topics. Ganglia with the
  *   same `group=NAME` form a queue group and share the messages. `credentials=FILE` and `nkey=FILE`
  *   authenticate. `ca=FILE` names the certificate authority of the server, and `tls` requires TLS.
- *   `stream=NAME&service=NAME&from=all` sends and receives through a stream, which stores messages.
+ *   `stream=NAME&service=NAME` sends and receives through a stream, which stores messages.
  *   With `waitForServer`, the promise stays pending until a server is reachable, instead of rejecting.
  *   On both brokers, `schemaBytesMax=N` limits the schema that a message carries.
  * - `ws://HOST:PORT/PATH`, `wss://…`: connects to a WebSocket server; see `WebSocketGanglion`. With

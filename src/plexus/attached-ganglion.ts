@@ -162,13 +162,14 @@ export class AttachedGanglion {
     try {
       return this.#send(impulse, patience);
     } catch (cause) {
-      const isAwaited = patience?.confirm === true && this.confirms(impulse.topic);
-      // A ganglion may be closed separately, which the sender cannot know. A holder awaits only streams.
+      const { confirm = false, holder } = patience ?? {};
+      const isAwaited = (confirm || holder !== undefined) && this.confirms(impulse.topic);
+      // A ganglion may be closed separately, which the sender cannot know. A client's job awaits only streams.
       if (!isAwaited && cause instanceof ClosedError) recorder.dropped("closed");
-      else if (!isAwaited && patience?.holder) recorder.dropped("unsendable", 1, cause);
+      else if (!isAwaited && confirm && holder) recorder.dropped("unsendable", 1, cause);
       else {
         const rejection = new TrackedRejection(cause);
-        patience?.holder?.(rejection);
+        if (isAwaited) holder?.(rejection);
         return rejection;
       }
       return undefined;

@@ -52,10 +52,11 @@ export interface NatsStreamOptions {
    */
   readonly service?: string | undefined;
   /**
-   * Where a new consumer starts, that is, for a new service or without one: with `new` messages
-   * (the default), with `all` stored ones, with the `last` message of each type, at a time such as
+   * Where a new consumer starts, that is, for a new service or without one: with `new` messages,
+   * with `all` stored ones, with the `last` message of each type, at a time such as
    * `2026-12-18T19:00:00Z`, or at a sequence number such as `4711`.
-   * Without this option, a type that a service adds starts at the time when the service began.
+   * Default: `all` for the first service of a type. A further service gets the messages since it
+   * first started, and a program without a service gets `new` ones.
    */
   readonly from?: NatsStart | undefined;
   /** Processing attempts before a message becomes a dead letter. Default: 5. */
@@ -91,8 +92,8 @@ export interface NatsStreamOptions {
   /** How long the stream keeps a message. `Infinity` means no limit. Default: a week. */
   readonly ageMsMax?: number | undefined;
   /**
-   * How many servers of a cluster store a new stream and its bucket. An `unreplicated` incident
-   * reports a single copy in a cluster, unless you set 1. Default: 1.
+   * How many servers of a cluster store a new stream and its bucket. If plexo has created them with
+   * one copy, it adds the others. Default: 3 in a cluster, otherwise 1.
    */
   readonly replicas?: number | undefined;
   /**

@@ -38,6 +38,9 @@ export const bytesMaxRequired = 10_113;
 /** Source: `JSConsumerMaxPendingAckExcessErrF`. */
 export const ackPendingExceeded = 10_121;
 
+/** Source: `JSStreamReplicasNotSupportedErr`. */
+export const notClustered = 10_074;
+
 /** Source: `JSMaximumConsumersLimitErr`. */
 export const consumerLimitReached = 10_026;
 
@@ -90,11 +93,14 @@ const known: ReadonlyMap<unknown, ErrorClassification> = new Map([
   [10_052, permanent("program")],
   [10_054, permanent("program", smallerMessage)],
   [10_065, permanent("program", "use that stream, which has the topic already, or set a prefix")],
-  [10_074, permanent("program", "leave out replicas, or run the server in a cluster")],
+  [notClustered, permanent("program", "leave out replicas, or run the server in a cluster")],
   [10_097, permanent("program", "use a shorter topic")],
   [10_109, permanent("server", "use another stream")],
   [bytesMaxRequired, permanent("program", "set bytesMax, which this account demands")],
-  [10_120, permanent("server", "give the account a limit for this number of replicas")],
+  [
+    10_120,
+    permanent("server", "give the account a limit for this number of replicas, or set replicas"),
+  ],
   [ackPendingExceeded, permanent("program", "set a smaller inFlightMax")],
   [10_122, permanent("program", "set a smaller bytesMax")],
 ]);

@@ -247,7 +247,7 @@ test("a job that times out may still be stored, and says so", async () => {
 });
 
 test.each(["down", "frozen"])(
-  "a server that stops while NATS is %s reports only the messages that no client holds",
+  "a server that stops while NATS is %s reports no message that a client holds",
   async (outage) => {
     needs("POSIX signals");
     const { nats, url } = await startStream();
@@ -268,7 +268,7 @@ test.each(["down", "frozen"])(
     await machine.transmit(Note, 1);
     await expect.poll(() => notes).toEqual([1]);
     await plexus.close({ lingerMs: 0 });
-    expect(incidents.filter(({ kind }) => kind === "dropped")).toMatchObject([{ count: 1 }]);
+    expect(incidents.filter(({ kind }) => kind === "dropped")).toEqual([]);
     if (outage === "frozen") nats.go();
     else await nats.restart();
     balancer.pointTo((await startReplica(url)).url);

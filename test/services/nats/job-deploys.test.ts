@@ -38,6 +38,8 @@ async function openShop(common: Options = {}, configuration = "") {
   return { server, api, manager, consumers, incidents, store, startWorker, unackedCounts };
 }
 
+type Shop = Awaited<ReturnType<typeof openShop>>;
+
 /** Returns the ids that the handler has seen. A negative one fails. */
 async function take(worker: Plexus, target: string): Promise<number[]> {
   const ids: number[] = [];
@@ -53,22 +55,90 @@ async function becomes(ids: unknown[], expected: unknown[]): Promise<void> {
   await expect.poll(() => ids).toEqual(expected);
 }
 
+test.each<[string, (shop: Shop) => Promise<unknown>, number[]]>([
+  ["no other service", async () => {}, [1, 2]],
+  ["a logger", async (it) => take(await it.startWorker({ service: "log" }), "shop.>"), [1, 2]],
+  [
+    "a viewer",
+    async (it) => take(await it.startWorker({ service: undefined }), Order.name),
+    [1, 2],
+  ],
+  [
+    "another service",
+    async (it) => take(await it.startWorker({ service: "old" }), Order.name),
+    [2],
+  ],
+  [
+    "a service whose consumer of the type is removed",
+    async ({ startWorker, consumers }) => {
+      const old = await startWorker({ service: "old" });
+      for (const type of [Refund, Order]) await take(old, type.name);
+      await old.close({ lingerMs: 60_000 });
+      const all = await consumers.list("SHOP").next();
+      await consumers.delete("SHOP", all.find(({ name }) => name.includes("Order")).name);
+    },
+    [2],
+  ],
+])("the first service of a type starts with its stored jobs: %s", async (_, prepare, expected) => {
+  const it = await openShop();
+  await prepare(it);
+  await it.store(Order, 1);
+  const orders = await take(await it.startWorker(), Order.name);
+  await it.store(Order, 2);
+  await becomes(orders, expected);
+});
+
+test("a new service on all topics starts with new messages", async () => {
+  const { store, startWorker } = await openShop();
+  await store(Order, 1);
+  const all = await take(await startWorker(), ">");
+  await store(Order, 2);
+  await becomes(all, [2]);
+});
+
 test.each([
-  [undefined, [2, 4]],
-  ["new", [4]],
-  ["all", [1, 2, 4]],
-] as const)("an added type starts with its service, or at from: %s", async (from, expected) => {
-  const { store, startWorker, incidents } = await openShop();
-  await take(await startWorker({ service: "billing_shop" }), Order.name);
-  await store(Refund, 1);
-  const orders = await take(await startWorker(), Order.name);
-  await store(Refund, 2);
+  [undefined, false, [1, 2, 4]],
+  [undefined, true, [2, 4]],
+  ["new", false, [4]],
+  ["all", true, [1, 2, 4]],
+] as const)(
+  "an added type with from: %s; another service: %s",
+  async (from, hasOther, expected) => {
+    const { store, startWorker, incidents } = await openShop();
+    const other = await startWorker({ service: "billing_shop" });
+    await take(other, hasOther ? Refund.name : Order.name);
+    await other.close();
+    await store(Refund, 1);
+    const orders = await take(await startWorker(), Order.name);
+    await store(Refund, 2);
+    await store(Order, 3);
+    await becomes(orders, [3]);
+    const refunds = await take(await startWorker({ from }), Refund.name);
+    await store(Refund, 4);
+    await becomes(refunds, [...expected]);
+    expect(incidents).toEqual([]);
+  },
+);
+
+test("a loop acks a job when it asks for the next, and a job that ends the loop is retried", async () => {
+  const { store, startWorker, unackedCounts } = await openShop({ retryDelaysMs: [0] });
+  const axon = (await startWorker()).axon(Order);
+  await store(Order, 1, 2);
+  const seen: unknown[] = [];
+  const failing = async () => {
+    for await (const id of axon) {
+      seen.push(id);
+      if (id === 2) throw new Error("the provider is down");
+    }
+  };
+  await expect(failing()).rejects.toThrow("provider");
   await store(Order, 3);
-  await becomes(orders, [3]);
-  const refunds = await take(await startWorker({ from }), Refund.name);
-  await store(Refund, 4);
-  await becomes(refunds, [...expected]);
-  expect(incidents).toEqual([]);
+  const stop = new AbortController();
+  for await (const id of axon.values({ signal: stop.signal })) {
+    if (seen.push(id) === 4) stop.abort();
+  }
+  expect(seen.toSorted()).toEqual([1, 2, 2, 3]);
+  await expect.poll(unackedCounts).toEqual([0]);
 });
 
 test.each<[string, string, Options]>([
@@ -175,8 +245,12 @@ test("a worker writes to its consumers only if its subscriptions have changed", 
   expect(await countWrites(Refund.name, Order.name)).toBe(0);
 });
 
-test("a subscription at run time gets no old jobs, and reports them", async () => {
+test.each([
+  [false, [1, 2], []],
+  [true, [2], [expect.stringContaining(`${Refund.name} may skip jobs`)]],
+])("a subscription at run time, beside another service: %s", async (hasOther, ids, reports) => {
   const { store, startWorker, incidents } = await openShop();
+  if (hasOther) await take(await startWorker({ service: "refunds" }), Refund.name);
   const worker = await startWorker();
   await take(worker, Order.name);
   await store(Refund, 1);
@@ -185,8 +259,8 @@ test("a subscription at run time gets no old jobs, and reports them", async () =
   clock.mockRestore();
   const [refunds] = await taking;
   await store(Refund, 2);
-  await becomes(refunds, [2]);
-  expect(incidents).toEqual([expect.stringContaining(`${Refund.name} may skip jobs`)]);
+  await becomes(refunds, ids);
+  expect(incidents).toEqual(reports);
 });
 
 test("a restart with the same overlapping subscriptions reports nothing", async () => {

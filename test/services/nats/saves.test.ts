@@ -134,29 +134,6 @@ test.each(["the same", "another"])(
   },
 );
 
-test("the server reports once for each stall that messages or requests have passed a save", async () => {
-  const { plexus, page, url, set } = await startReplica((await startStream()).url, { clients });
-  const [other, kinds, notes] = [pageOf(url), [], []];
-  plexus.on("incident", ({ kind, message }) => void kinds.push([kind, message]));
-  await plexus.react(Note, (note) => void notes.push(note)).ready;
-  plexus.answer(Check, (text) => text);
-  const incident = ["slow-handler", expect.stringContaining("await a save")];
-
-  const first = stallNextSave();
-  const saves = [set("A", 1), other.transmit(Target, { tank: "B", degrees: 1 }, patiently)];
-  for (const client of [page, page, other]) await client.transmit(Note, "ahead");
-  await expect.poll(() => notes).toHaveLength(3);
-  first.resume();
-  await Promise.all(saves);
-  await page.ask(Check, "", patiently);
-  expect(kinds).toEqual([incident]);
-
-  stallNextSave();
-  set("A", 2).catch(() => {});
-  await page.ask(Check, "", patiently);
-  expect(kinds).toEqual([incident, incident]);
-});
-
 test("a message of a client without readsAhead waits for a stalled save, which a request overtakes", async () => {
   const { plexus, url } = await startReplica((await startStream()).url, { clients });
   const seen = [];

@@ -89,21 +89,19 @@ test("an account's consumer limit stays, and is reported for the stream and the 
   for (const name of streamNames) expect((await streams.info(name)).config.max_consumers).toBe(-1);
 });
 
-test("in a cluster, a single copy is reported once, and a URL can ask for three", async () => {
+test("in a cluster, a new stream and its bucket get three copies, or those of the URL", async () => {
   const [address = ""] = (await NatsCluster.start(startServer)).addresses;
-  const reportsOf = async (query: string) =>
-    (await join(address, query)).messagesOf("unreplicated").sort();
-  const reports = streamNames
-    .toSorted()
-    .map((name) => expect.stringContaining(`edit ${name} --replicas 3`));
-  expect(await reportsOf("stream=SITE")).toEqual(reports);
-  expect(await reportsOf("stream=SITE&replicas=3")).toEqual(reports);
-  expect(await reportsOf("stream=SITE&replicas=1")).toEqual([]);
-
-  expect(await reportsOf("stream=SAFE&prefix=safe&replicas=3")).toEqual([]);
   const { streams } = await manage(address);
-  for (const name of ["SAFE", "KV_plexo_SAFE"])
-    expect((await streams.info(name)).config.num_replicas).toBe(3);
+  const copiesAfter = async (name: string, query = "") => {
+    const { plexus } = await join(address, `stream=${name}&prefix=${name}&waitForServer${query}`);
+    await plexus.close();
+    const infos = await Promise.all([name, `KV_plexo_${name}`].map((each) => streams.info(each)));
+    return infos.map(({ config }) => config.num_replicas);
+  };
+  expect(await copiesAfter("SAFE")).toEqual([3, 3]);
+  expect(await copiesAfter("SITE", "&replicas=1")).toEqual([1, 1]);
+  expect(await copiesAfter("SITE")).toEqual([1, 1]);
+  expect(await copiesAfter("SITE", "&replicas=3")).toEqual([3, 3]);
 
   await streams.add({ name: "OTHER" });
   await expect(join(address, "stream=OTHER&replicas=3")).rejects.toThrow("is 1, not 3");
@@ -116,6 +114,6 @@ test("a leaf node is no cluster", async () => {
     jetstream { store_dir: "FOLDER/store", domain: leaf }
     leafnodes { remotes: [{ url: "nats://${hub}" }] }`;
   const { address } = await startServer({ configuration });
-  expect((await join(address)).messagesOf("unreplicated")).toEqual([]);
+  await join(address);
   await expect(join(address, "stream=SITE&replicas=3")).rejects.toThrow("is 1, not 3");
 });

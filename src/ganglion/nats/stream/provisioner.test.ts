@@ -6,7 +6,7 @@ import { Subjects } from "../subjects.ts";
 import { completeStreamOptions } from "./options.ts";
 import { StreamProvisioner } from "./provisioner.ts";
 
-const owner = { recreated: () => {}, report: () => {} };
+const owner = { recreated: () => {} };
 
 // As nats-server 2.9.10 tells of its streams, and 2.14.5 where it is alone.
 test.each([

@@ -7,19 +7,24 @@
  */
 
 import type { JetStreamManager, StreamConfig, StreamInfo } from "@nats-io/jetstream";
-import type { Incident } from "../../../core/incident.ts";
 import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
+import { bucketNameOf } from "../../../protocol/nats-bucket.ts";
 import { TransportError, UsageError } from "../../../util/errors.ts";
 import { covers, overlaps } from "../../brokered/minimal-subscriptions.ts";
-import { classifyError, explain, isServerError, streamNotFound } from "../server-errors.ts";
+import {
+  classifyError,
+  explain,
+  isServerError,
+  notClustered,
+  streamNotFound,
+} from "../server-errors.ts";
 import type { Subjects } from "../subjects.ts";
 import { addConsumer } from "./add-consumer.ts";
 import { consumerNameOf } from "./consumer-name.ts";
 import { duplicateWindowMsDefault } from "./duplicate-window.ts";
 import { MessageSizeLimit } from "./message-size-limit.ts";
 import type { CompleteStreamOptions } from "./options.ts";
-import { isUnreplicated, ReplicationCheck } from "./replication.ts";
 import { findDivertingTransform, type SubjectRules } from "./subject-transforms.ts";
 import {
   mismatchesOf,
@@ -30,6 +35,7 @@ import {
 } from "./validation.ts";
 
 const bytesMaxDefault = 1024 ** 3;
+const clusterReplicasDefault = 3;
 const ageMsMaxDefault = 7 * 24 * 3_600_000;
 /** Source: `JSStreamInvalidConfigF`. */
 const invalidStreamConfig = 10_052;
@@ -45,6 +51,8 @@ const tryPauses = { retryMinMs: 10, retryMaxMs: 500 };
 
 /** The part of a topic that marks messages whose reactants failed too often. */
 export const deadLetterPart = "dead-letter";
+/** The owner of the consumer that only makes a stream retain its dead letters. */
+export const holderName = "plexo-holds";
 
 /** The messages that a stream retains until a consumer has acked them. */
 export interface Backlog {
@@ -55,7 +63,6 @@ export interface Backlog {
 interface ProvisionerOwner {
   /** Called when the stream was lost with its messages, and has been recreated. */
   recreated(): void;
-  report(incident: Incident): void;
 }
 
 export class StreamProvisioner {
@@ -70,7 +77,8 @@ export class StreamProvisioner {
   #duplicateWindowMs = 0;
   #mayRefuse = false;
   #isOwn = false;
-  #info: StreamInfo | undefined;
+  /** The copies of the stream; undefined until it has been seen in a cluster. */
+  #clusterReplicas: number | undefined;
   /** With interest retention: the subjects, of those in use, that have a durable consumer. */
   readonly #awaitedSubjects = new Set<string>();
   /**
@@ -79,15 +87,11 @@ export class StreamProvisioner {
   readonly #additions = new Map<string, Promise<void>>();
   #lastAddition: Promise<void> = Promise.resolve();
   readonly #owner: ProvisionerOwner;
-  readonly #replication: ReplicationCheck;
 
   constructor(options: CompleteStreamOptions, subjects: Subjects, owner: ProvisionerOwner) {
     this.#options = options;
     this.#subjects = subjects;
     this.#owner = owner;
-    this.#replication = new ReplicationCheck(options.given.replicas, (incident) =>
-      owner.report(incident),
-    );
   }
 
   /** As the server last described it. */
@@ -122,12 +126,12 @@ export class StreamProvisioner {
     const { name, given } = this.#options;
     const config = (await this.#find()) ?? (await this.#create(manager));
     const { all } = this.#subjects;
-    // A program without the option may have started first. `checkReplication` reports that.
-    const hasDefault = this.#isOwn && this.#info !== undefined && isUnreplicated(this.#info);
-    const replicas = hasDefault ? undefined : given.replicas;
-    const faults = mismatchesOf(config, { ...given, replicas }, all);
+    const { replicas = 1 } = given;
+    const needsCopies = this.#isOwn && this.#clusterReplicas === 1 && replicas > 1;
+    const faults = mismatchesOf(config, needsCopies ? { ...given, replicas: 1 } : given, all);
     if (faults.length === 0) {
       if (all !== undefined) await this.ensureCaptured(all);
+      if (needsCopies) await this.#addCopies(manager, replicas);
       return;
     }
     throw new UsageError(
@@ -136,10 +140,20 @@ export class StreamProvisioner {
     );
   }
 
-  /** Call it when the stream is used, because a program has no incident listener during `open`. */
-  checkReplication(): void {
-    if (this.#info !== undefined)
-      this.#replication.check(`the stream ${this.#options.name}`, this.#info);
+  /** Changes the bucket first, so that the next program finishes an interrupted change. */
+  async #addCopies({ streams }: JetStreamManager, replicas: number): Promise<void> {
+    const { name } = this.#options;
+    for (const each of [`KV_${bucketNameOf(name)}`, name]) {
+      try {
+        const { config } = await streams.info(each);
+        if (config.description === ownDescription && config.num_replicas === 1)
+          await streams.update(each, { num_replicas: replicas });
+      } catch (cause) {
+        if (isServerError(cause, streamNotFound)) continue;
+        const what = explain(`the stream ${each} has one copy, and cannot get ${replicas}`, cause);
+        throw new TransportError(what, { cause, details: { stream: each } });
+      }
+    }
   }
 
   /** The stream's size limit for a message, as last known. */
@@ -233,7 +247,7 @@ export class StreamProvisioner {
     // If the stream cannot capture the subject, publishing the dead letter fails and is reported.
     if (!(await this.ensureCaptured(subject)) || this.#manager === undefined) return;
     await addConsumer(this.#manager, name, {
-      durable_name: consumerNameOf("plexo-holds", subject),
+      durable_name: consumerNameOf(holderName, subject),
       description: "plexo: lets the stream keep dead letters within its limits",
       ack_policy: "explicit",
       deliver_policy: "all",
@@ -371,7 +385,9 @@ export class StreamProvisioner {
     // Newer standalone servers also describe a cluster, but without a name.
     this.#mayRefuse = config.discard === "new" || cluster?.name !== undefined;
     this.#isOwn = config.description === ownDescription;
-    this.#info = info;
+    // A standalone server describes a cluster without a name, or with its own if it is a leaf node.
+    const isInCluster = cluster?.name !== undefined && cluster.name !== cluster.leader;
+    this.#clusterReplicas = isInCluster ? config.num_replicas : undefined;
     return config;
   }
 
@@ -408,16 +424,22 @@ export class StreamProvisioner {
       discard: given.whenFull === "block" ? "new" : "old",
       max_bytes: given.bytesMax ?? bytesMaxDefault,
       max_age: ageMsMax * nsPerMs,
-      num_replicas: given.replicas ?? 1,
     };
-    try {
-      const info = await manager.streams
-        .add({ ...config, duplicate_window: windowMs * nsPerMs })
+    const add = (replicas: number): Promise<StreamInfo> =>
+      manager.streams
+        .add({ ...config, num_replicas: replicas, duplicate_window: windowMs * nsPerMs })
         .catch((cause: unknown) => {
           // The server's limits may allow only a shorter window.
           if (!isServerError(cause, invalidStreamConfig)) throw cause;
-          return manager.streams.add(config);
+          return manager.streams.add({ ...config, num_replicas: replicas });
         });
+    try {
+      const replicas = given.replicas ?? this.#clusterReplicas ?? clusterReplicasDefault;
+      const info = await add(replicas).catch((cause: unknown) => {
+        // Only the reply tells: the stream may be in another domain than the connected server.
+        if (given.replicas !== undefined || !isServerError(cause, notClustered)) throw cause;
+        return add(1);
+      });
       return this.#update(info);
     } catch (cause) {
       // Another program may have created the stream concurrently.

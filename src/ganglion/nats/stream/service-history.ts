@@ -13,6 +13,7 @@ import { classifyError, isServerError } from "../server-errors.ts";
 import type { Subjects } from "../subjects.ts";
 import { ConsumerPosition } from "./consumer-position.ts";
 import type { CompleteStreamOptions, StartPolicy } from "./options.ts";
+import { holderName } from "./provisioner.ts";
 import { recordedIn, targetOf } from "./service-record.ts";
 import type { StoredMessage } from "./stored-message.ts";
 
@@ -61,28 +62,30 @@ export class ServiceHistory {
   readonly #narrower: readonly Sibling[];
   /** The overlapping subscriptions that the service has had, and whose consumers are removed. */
   readonly #removed: readonly TopicPattern[];
-  /** The consumers of other services. They only cause warnings, and never decide the start. */
+  /** The consumers of other services. Their positions only cause warnings. */
   readonly #foreign: readonly ConsumerInfo[];
+  /** True if the subscription starts with all stored jobs, as the first of its type. */
+  readonly #isFirst: boolean;
 
   /** Rejects if the user may not list consumers. */
   static async read(parts: HistoryParts): Promise<ServiceHistory> {
     const own: Sibling[] = [];
-    const foreign: ConsumerInfo[] = [];
+    const others: ConsumerInfo[] = [];
     for await (const info of parts.manager.consumers.list(parts.options.name)) {
       const sibling = siblingOf(info, parts);
       if (sibling !== undefined) own.push(sibling);
-      else if (isWorkerOf(info, parts)) foreign.push(info);
+      else others.push(info);
     }
-    return new ServiceHistory(parts, own, foreign);
+    return new ServiceHistory(parts, own, others);
   }
 
   private constructor(
     parts: HistoryParts,
     own: readonly Sibling[],
-    foreign: readonly ConsumerInfo[],
+    others: readonly ConsumerInfo[],
   ) {
     this.#parts = parts;
-    this.#foreign = foreign;
+    this.#foreign = others.filter((info) => isWorkerOf(info, parts));
     const recorded = new Set(own.flatMap(({ info }) => recordedIn(info)));
     for (const { target } of own) recorded.delete(target);
     this.#removed = [...recorded].filter((each) => overlaps(each, parts.target));
@@ -95,6 +98,11 @@ export class ServiceHistory {
       .filter(({ target }) => covers(target, parts.target))
       .sort((first, second) => second.doneSequence - first.doneSequence);
     this.#narrower = predecessors.filter((each) => !this.#wider.includes(each));
+    const hadOtherService = others.some((info) => hasSubscribed(info, parts));
+    // A logger or a bridge would pass on old messages as new ones.
+    const isWorker = !parts.isSubscribed(">");
+    this.#isFirst =
+      isWorker && !parts.options.isStartGiven && !hadOtherService && this.#removed.length === 0;
   }
 
   /** True if the service has had this subscription before, as after a rollback. */
@@ -105,6 +113,7 @@ export class ServiceHistory {
   /** Where a new consumer of the subscription starts. */
   async start(): Promise<StartPolicy> {
     if (this.#wider[0] !== undefined) return this.#wider[0].next;
+    if (this.#isFirst) return fromAll;
     const { start, isStartGiven } = this.#parts.options;
     if (this.#beginning === undefined) return start;
     const isReturning = !isStartGiven && this.#isReturning;
@@ -154,7 +163,8 @@ export class ServiceHistory {
     // With a time or a sequence number, the operator has allowed for what other services have run.
     const isChosen = isStartGiven && start.deliver_policy !== "all";
     if (isChosen && this.#removed.length === 0) return undefined;
-    const risk = (isStartGiven ? undefined : this.#riskOfSkips(own)) ?? this.#riskOfRepeats(own);
+    const maySkip = !isStartGiven && !this.#isFirst;
+    const risk = (maySkip ? this.#riskOfSkips(own) : undefined) ?? this.#riskOfRepeats(own);
     if (risk === undefined) return undefined;
     // A removed consumer may have begun before all the remaining ones.
     const sinceMs = this.#removed.length > 0 ? 0 : Date.parse(this.#beginning);
@@ -250,6 +260,20 @@ function hasRunJobsOf(other: ConsumerInfo, own: ConsumerInfo): boolean {
 function isWorkerOf({ config }: ConsumerInfo, { subjects, target }: HistoryParts): boolean {
   const { filter_subject: filter = ">", inactive_threshold: inactiveNs } = config;
   return !inactiveNs && !covers(filter, subjects.of(">")) && overlaps(filter, subjects.of(target));
+}
+
+/**
+ * Whether the service of a consumer has or had the subscription, or a part of it. A wider pattern
+ * does not count, because that is how loggers and bridges subscribe.
+ */
+function hasSubscribed(info: ConsumerInfo, { subjects, target }: HistoryParts): boolean {
+  const { filter_subject: filter = ">", inactive_threshold: inactiveNs } = info.config;
+  if (inactiveNs || info.name.startsWith(`${holderName}_`) || !overlaps(filter, subjects.of(">")))
+    return false;
+  const subject = subjects.of(target);
+  return [filter, ...recordedIn(info).map((each) => subjects.of(each))].some(
+    (each) => each === subject || (overlaps(each, subject) && !covers(each, subject)),
+  );
 }
 
 function restartAdvice({ stream_name: stream, name }: ConsumerInfo): string {

@@ -80,7 +80,7 @@ const messages: readonly Confirmation[] = [
   },
   {
     name: "a client's close",
-    results: { "mesh stalled": "lost", "stream stalled": "lost", "stream down": "lost" },
+    results: { "mesh stalled": "lost", "stream slow": "holds" },
     async prepare(site) {
       const client = connectClient(site, await startServer(site));
       const warnings: string[] = [];
@@ -108,7 +108,7 @@ const messages: readonly Confirmation[] = [
   ...(["flush", "close"] as const).map(
     (call): Confirmation => ({
       name: `Python's ${call}, through a server`,
-      results: { "mesh stalled": "lost", "stream stalled": "lost" },
+      results: { "mesh stalled": "lost", "stream slow": "holds" },
       async prepare(site) {
         const python = await connectPython(site, await startServer(site));
         return { confirm: () => python.transmit(Sample, a).then(() => python[call]()) };
@@ -131,7 +131,7 @@ const messages: readonly Confirmation[] = [
   },
   {
     name: "Python's flush, with a private server",
-    results: { "mesh stalled": "lost", "stream stalled": "lost" },
+    results: { "mesh stalled": "lost", "stream slow": "holds" },
     async prepare(site) {
       const python = await joinPython(site);
       return { confirm: () => python.transmit(Sample, a).then(() => python.flush()) };
@@ -143,7 +143,6 @@ const messages: readonly Confirmation[] = [
       "mesh slow": "holds",
       "mesh stalled": "warning",
       "stream slow": "holds",
-      "stream stalled": "warning",
     },
     async prepare(site) {
       const python = await joinPython(site);
