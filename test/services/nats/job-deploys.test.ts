@@ -85,7 +85,7 @@ test.each<[string, (shop: Shop) => Promise<unknown>, number[]]>([
   await it.store(Order, 1);
   const orders = await take(await it.startWorker(), Order.name);
   await it.store(Order, 2);
-  await becomes(orders, expected);
+  await expect.poll(() => orders).toEqual(expected);
 });
 
 test("a new service on all topics starts with new messages", async () => {
@@ -93,7 +93,7 @@ test("a new service on all topics starts with new messages", async () => {
   await store(Order, 1);
   const all = await take(await startWorker(), ">");
   await store(Order, 2);
-  await becomes(all, [2]);
+  await expect.poll(() => all).toEqual([2]);
 });
 
 test.each([
@@ -137,7 +137,7 @@ test("a loop acks a job when it asks for the next, and a job that ends the loop 
   for await (const id of axon.values({ signal: stop.signal })) {
     if (seen.push(id) === 4) stop.abort();
   }
-  expect(seen.toSorted()).toEqual([1, 2, 2, 3]);
+  expect(seen.toSorted((a, b) => a - b)).toEqual([1, 2, 2, 3]);
   await expect.poll(unackedCounts).toEqual([0]);
 });
 
