@@ -159,24 +159,28 @@ async def test_every_end_of_a_job_frees_the_queue(nats, link, types, caplog):
 
 
 async def test_the_server_refuses_no_job_of_a_large_backlog(nats, client, types):
+    counts = []
+    await client.react(types.count, counts.append).ready()
     await client.transmit(types.note, "first", confirm=True)
     with nats.paused():
         jobs = [await start_job(client, types.note, "x" * 100_000) for _ in range(120)]
         await client.transmit(types.count, 1)
-        await client._outbox.settled()
+        await until(lambda: counts)
     await asyncio.gather(*jobs)
     assert nats.count(types.note) == 121
 
 
 async def test_jobs_that_timed_out_still_count_for_the_server(nats, client, types):
+    readings = []
+    await client.react(types.heat, readings.append).ready()
     await client.transmit(types.note, "first", confirm=True)
     with nats.paused():
         for _ in range(120):
             with pytest.raises(TransportError, match="the stream is slow"):
                 await client.transmit(types.note, "x" * 100_000, confirm=True, timeout_ms=1)
         job = await start_job(client, types.count, 1)
-        await client.transmit(types.note, "plain")
-        await client._outbox.settled()
+        await client.transmit(types.heat, A)
+        await until(lambda: readings)
     await job
     assert nats.count(types.count) == 1
 
