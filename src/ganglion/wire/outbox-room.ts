@@ -10,6 +10,8 @@ import { TransportError } from "../../util/errors.ts";
 
 /** An estimate of the room that a message takes in a connection's buffers, besides its payload. */
 const headBytes = 64;
+/** About the memory of a waiting sender, besides its payload. */
+const waiterBytes = 1_024;
 
 export class OutboxRoom {
   readonly policy: QueuePolicy;
@@ -55,12 +57,14 @@ export class OutboxRoom {
   /**
    * Waiting senders have the same limits as the queue.
    * @param isPaced True if they also have the room of the queue, because it accepts nothing.
+   * @param awaitsStream True if only the limit of bytes applies to the sender.
    */
-  canWait(byteCount: number, isPaced: boolean): boolean {
+  canWait(byteCount: number, isPaced: boolean, awaitsStream: boolean): boolean {
     const { count, bytes } = this.#used.waiting;
     const factor = isPaced ? 2 : 1;
-    const fits = count === 0 || bytes + byteCount <= factor * this.#bytesMax;
-    return fits && count < factor * this.#limit;
+    const extraCount = Math.max(0, count + 1 - factor * this.#limit);
+    if (extraCount > 0 && !awaitsStream) return false;
+    return count === 0 || bytes + byteCount + extraCount * waiterBytes <= factor * this.#bytesMax;
   }
 
   /** The cause of a drop, naming the full queue. Shared, because many messages may be dropped. */

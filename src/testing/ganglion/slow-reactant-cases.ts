@@ -16,7 +16,6 @@ import {
   incidentsOf,
   numbers,
   sendCounts,
-  textNeuron,
   twoPeers,
 } from "./fixtures.ts";
 
