@@ -18,7 +18,7 @@ export const allTopics = "";
 /** A topic with less in the queue delays the others too little to be passed. */
 export const bulkBytes: number = 32 * 1024;
 /** A link is congested when everything has had to wait for this long. */
-export const congestionMs = 1_000;
+const congestionMs = 1_000;
 /** A longer pause counts as this long, so that one stall is not taken for congestion. */
 const stepMsMax = 500;
 /** While a bulky topic waits, this many bytes of the others pass it between two of its messages. */

@@ -28,7 +28,10 @@ function scene(links: readonly LinkSpec[], handlerMs = 0) {
     sent[id].arrivedMs = performance.now();
   };
   const hops = pathOf(links, {
-    reply: (id) => void arrive(id),
+    reply(id) {
+      arrive(id);
+      return undefined;
+    },
     message(impulse) {
       arrive((impulse.bytes as Payload).id);
       if (impulse.topic !== "slow") return undefined;

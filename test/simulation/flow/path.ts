@@ -68,7 +68,10 @@ export class Hop {
   }
 
   reply(id: number): Wait {
-    return this.outbox.reply(() => void this.#write(20, () => this.#receiver.reply(id)), 20);
+    const send = (): undefined => {
+      this.#write(20, () => this.#receiver.reply(id));
+    };
+    return this.outbox.reply(send, 20);
   }
 
   carry({ topic }: WireSynapse, { bytes }: Impulse): void {
