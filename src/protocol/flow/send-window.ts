@@ -8,7 +8,6 @@
 
 /** A sender asks for a confirmation after this share of the window. */
 const marksPerWindow = 4;
-const markBytesMax = 256 * 1024;
 const bytesMin = 32 * 1024;
 /** Before the first confirmation. A larger one would delay other messages on a slow link. */
 const bytesFirst = 256 * 1024;
@@ -52,8 +51,7 @@ export class SendWindow {
   /** @returns True if the sender must now call `mark`, and ask the receiver for a confirmation. */
   sent(byteCount: number): boolean {
     this.#sentBytes += byteCount;
-    const unmarkedBytes = this.#sentBytes - this.#markedBytes;
-    return unmarkedBytes >= markBytesMax || unmarkedBytes * marksPerWindow >= this.#bytesMax;
+    return (this.#sentBytes - this.#markedBytes) * marksPerWindow >= this.#bytesMax;
   }
 
   mark(nowMs: number): void {
