@@ -26,8 +26,8 @@ import { OutgoingCall, RequesterSession } from "../../src/protocol/requests/requ
 import { ResponderSession } from "../../src/protocol/requests/responder-session.ts";
 import { SessionCall } from "../../src/protocol/requests/session-call.ts";
 import { SubscriptionIndex } from "../../src/protocol/zmtp/subscription-index.ts";
-import { Subscriber } from "../../src/server/clients/message-feed.ts";
 import { Output as ClientOutput } from "../../src/server/clients/output.ts";
+import { Subscriber } from "../../src/server/clients/subscriber.ts";
 import { Pool } from "../../src/server/console/history/pool.ts";
 import { EventFeed } from "../../src/server/http/event-feed.ts";
 import { ValueTable } from "../../src/store/value-table.ts";
@@ -284,15 +284,19 @@ async function expectDrained(countOf: () => number, drain: () => unknown) {
   expect(countOf()).toBe(0);
 }
 
-test.each(["resume", "end"])("the messages for a slow client, after %s", async (method) => {
-  const output = new ClientOutput({ send() {}, bufferedBytes: () => 0 }, 1, () => {});
-  output.isCongested = true;
-  const subscriber = new Subscriber(1, "all", output, 1);
-  expect(["°C", "°F"].map((tail) => subscriber.offer(tail))).toEqual([true, false]);
-  output.isCongested = false;
+test.each(["drained", "end"])("the messages for a slow client, after %s", async (method) => {
+  let bufferedBytes = 300_000;
+  const output = new ClientOutput({ send() {}, bufferedBytes: () => bufferedBytes }, 1e6, () => {});
+  output.flush();
+  const reasons: string[] = [];
+  const dropped = (reason: string) => reasons.push(reason);
+  const subscriber = new Subscriber(output, { id: 1, keys: "all", queueBytesMax: 1, dropped });
+  for (const tail of ["°C", "°F"]) subscriber.offer(tail);
+  expect(reasons).toEqual(["queue-full"]);
+  bufferedBytes = 0;
   await expectDrained(
     () => output.queuedBytes,
-    () => subscriber[method](),
+    () => (method === "end" ? subscriber.end() : output.drained()),
   );
 });
 
