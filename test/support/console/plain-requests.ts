@@ -49,11 +49,11 @@ export async function expectRequestsWithheld(url: string, request: Request): Pro
       return kindsIn(await routesOf(served, path).withCalls.messages());
     })
     .toEqual(all);
-  // This reading follows the requests on each route.
-  await sendReading(757.25);
+  // This reading follows the requests on each route. It is the lowest, so that no mean equals another amount.
+  await sendReading(657.25);
   await expect
     .poll(() => Object.values(reader))
-    .toEqual(onEachSubscription(expect.stringContaining("757.25")));
+    .toEqual(onEachSubscription(expect.stringContaining("657.25")));
 
   const { withCalls, others } = routesOf(served.reader, path);
   const routes: Parameters<typeof kindsOf>[0] = { ...withCalls, ...others };
