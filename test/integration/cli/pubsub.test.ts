@@ -212,7 +212,7 @@ describe("plexo send over pub/sub", () => {
     await stuck.subscriber.close({ lingerMs: 0 });
     const { exitCode, stderr } = await ended;
     expect(reader.got).toEqual(lines);
-    expect(stderr).toMatch(/^plexo: messages that may not have arrived: \d+ \(.*\d+ unconfirmed\)/);
+    expect(stderr).toMatch(/^plexo: messages that were not sent: (\d+) \(\1 closed\)/);
     expect(exitCode).toBe(1);
   });
 });

@@ -30,8 +30,8 @@ test("a reported state is refused with its command, and a device's own reading i
     4,
   ]);
   const paths = Object.keys((await call("/openapi.json")).json.paths);
-  expect(paths).toContain(`/state/${TasmotaRelay.name}`);
-  expect(paths).not.toContain(`/topics/${TasmotaRelay.name}`);
+  expect(paths).toContain(`/state/${Flag.name}`);
+  expect(paths).toContain(`/topics/${Reading.name}`);
 
   await program.close();
   await expect
