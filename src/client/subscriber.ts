@@ -140,7 +140,7 @@ export function subscribe<T>(
       if (header.op === "message") {
         enqueue(new Message(neuron, header, text));
       } else if (header.op === "gap") {
-        const cause = new TransportError("the server's queue for this client was full");
+        const cause = new TransportError("the client or its link was too slow");
         connection.dropped("lost", neuron, cause, header.count);
         connection.countGap();
       }

@@ -16,8 +16,8 @@ const checkMs = 250;
 export interface Sending {
   /** Changes while the peers take them. */
   readonly progress: number;
-  /** True if a connected peer has yet to confirm some. Otherwise only progress prolongs the close. */
-  readonly isAwaited: boolean;
+  /** Whether a connected peer has yet to confirm some. If that is unknown, only progress prolongs the close. */
+  readonly isAwaited: boolean | undefined;
 }
 
 /** When running handlers must have finished, so that their last messages can leave by `endsMs`. */
@@ -42,7 +42,8 @@ export async function closeWithin(
     const { progress } = last ?? {};
     last = sending?.();
     checksLeft = last?.progress === progress ? checksLeft - 1 : idleMsMax / checkMs;
-    if (checksLeft <= 0 && systemClock.nowMs() >= endsMs) lingerOver.open();
+    const isIdle = checksLeft <= 0 || last?.isAwaited === false;
+    if (isIdle && systemClock.nowMs() >= endsMs) lingerOver.open();
     else timer = systemClock.startTimer(checkMs, check);
   };
   let timer =

@@ -421,9 +421,11 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     const link = this.#slot.active;
     await link?.caughtUp(signal);
     // If the link still occupies the slot, the peer has confirmed.
-    if (link === undefined || link === this.#slot.active || link.unconfirmed === 0) return;
-    const { remote, unconfirmed } = link;
-    const what = `before the peer at ${remote} had confirmed ${unconfirmed} messages`;
+    if (link === undefined || link === this.#slot.active) return;
+    const { remote, unconfirmed, hasPeerBacklog } = link;
+    if (unconfirmed === 0 && !hasPeerBacklog) return;
+    const rest = hasPeerBacklog ? "handled its backlog" : `confirmed ${unconfirmed} messages`;
+    const what = `before the peer at ${remote} had ${rest}`;
     if (this.#isShut) throw new ClosedError(`the pair was closed ${what}`);
     throw new TransportError(`the connection broke ${what}; some of them may have arrived`, {
       details: { remote, unconfirmed },

@@ -134,7 +134,7 @@ export abstract class TransportGanglion<
   protected sending(): Sending {
     let progress = 0;
     for (const { outboxDepth } of this.synapses.values()) progress += outboxDepth;
-    return { progress, isAwaited: false };
+    return { progress, isAwaited: undefined };
   }
 
   /** @internal */

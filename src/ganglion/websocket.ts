@@ -451,7 +451,11 @@ export class WebSocketGanglion extends TransportGanglion {
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
     let isDone = false;
     const flushed = this.#pauses
-      .flush(() => this.#link.flushed(signal))
+      .flush(async () => {
+        await this.#link.flushed(signal);
+        // The server handles its backlog also without this connection.
+        if (!this.isClosing) await this.#link.backlogDelivered(signal);
+      })
       .finally(() => {
         isDone = true;
         this.readinessChanged();

@@ -3,7 +3,11 @@
 import type { Sending } from "../../core/linger.ts";
 
 interface Peer {
-  readonly link: { readonly unconfirmed: number; readonly isWatcher?: boolean };
+  readonly link: {
+    readonly unconfirmed: number;
+    readonly hasBufferedBytes: boolean;
+    readonly isWatcher?: boolean;
+  };
   readonly outbox: { readonly isEmpty: boolean; readonly progress: number };
 }
 
@@ -14,7 +18,7 @@ export function sendingTo(peers: Iterable<Peer>): Sending {
   for (const { link, outbox } of peers) {
     if (link.isWatcher === true) continue;
     progress += outbox.progress;
-    isAwaited ||= !outbox.isEmpty || link.unconfirmed > 0;
+    isAwaited ||= !outbox.isEmpty || link.unconfirmed > 0 || link.hasBufferedBytes;
   }
   return { progress, isAwaited };
 }

@@ -15,6 +15,8 @@ import type { Wait } from "../../util/waiting/wait.ts";
 export interface Upstream {
   /** Asks the peer to hold back a topic, or to continue. A repeated hold reports progress. */
   holdTopic(topic: string, isHeld: boolean): void;
+  /** See `PeerBacklog.reported`. */
+  reportBacklog(isOpen: boolean): void;
 }
 
 /** A handler may await a reply that follows this much of its own topic. */
@@ -35,8 +37,14 @@ export function isLinkWait(wait: Promise<void>): boolean {
   return linkWaits.has(wait);
 }
 
+/** The backlogged messages of one peer that have arrived in the same period. */
+interface Round {
+  readonly from: Upstream;
+  count: number;
+}
+
 interface Backlog {
-  readonly impulses: Deque<Impulse>;
+  readonly messages: Deque<{ readonly impulse: Impulse; readonly round: Round }>;
   readonly held: Set<Upstream>;
   bytes: number;
   reportedMs: number;
@@ -45,6 +53,7 @@ interface Backlog {
 export class TopicBacklogs<S extends Synapse> {
   readonly #deliver: (synapse: S, impulse: Impulse) => Wait;
   readonly #backlogs = new Map<S, Backlog>();
+  readonly #rounds = new Map<Upstream, { running: Round; next: Round }>();
   readonly #emptied = new CountWaiters();
   #bytes = 0;
   #room: Latch | undefined;
@@ -81,7 +90,7 @@ export class TopicBacklogs<S extends Synapse> {
   add(synapse: S, impulse: Impulse, from: Upstream): Wait {
     // "as": the caller has checked that.
     const backlog = this.#backlogs.get(synapse) as Backlog;
-    backlog.impulses.push(impulse);
+    backlog.messages.push({ impulse, round: this.#joinRound(from) });
     this.#count(synapse, backlog, impulse, 1);
     const isLong = backlog.bytes >= holdBytes || this.#bytes >= crowdedBytes;
     if (isLong && !backlog.held.has(from)) {
@@ -94,17 +103,39 @@ export class TopicBacklogs<S extends Synapse> {
   }
 
   async #open(synapse: S, first: Promise<void>): Promise<void> {
-    const backlog: Backlog = { impulses: new Deque(), held: new Set(), bytes: 0, reportedMs: 0 };
+    const backlog: Backlog = { messages: new Deque(), held: new Set(), bytes: 0, reportedMs: 0 };
     this.#backlogs.set(synapse, backlog);
     await first;
-    for (let impulse = backlog.impulses.shift(); impulse; impulse = backlog.impulses.shift()) {
-      this.#count(synapse, backlog, impulse, -1);
+    for (let next = backlog.messages.shift(); next; next = backlog.messages.shift()) {
+      this.#count(synapse, backlog, next.impulse, -1);
       if (backlog.held.size > 0) this.#report(synapse, backlog);
-      const wait = this.#deliver(synapse, impulse);
+      const wait = this.#deliver(synapse, next.impulse);
+      this.#leaveRound(next.round);
       if (wait !== undefined) await wait;
     }
     this.#backlogs.delete(synapse);
     if (this.#backlogs.size === 0) this.#emptied.reached(0);
+  }
+
+  #joinRound(from: Upstream): Round {
+    const rounds = this.#rounds.get(from);
+    const round = rounds?.next ?? { from, count: 0 };
+    round.count += 1;
+    if (rounds !== undefined) return round;
+    this.#rounds.set(from, { running: round, next: { from, count: 0 } });
+    from.reportBacklog(true);
+    return round;
+  }
+
+  #leaveRound(round: Round): void {
+    const { from } = round;
+    const rounds = this.#rounds.get(from);
+    round.count -= 1;
+    if (rounds === undefined || rounds.running.count > 0) return;
+    const isOpen = rounds.next.count > 0;
+    if (isOpen) this.#rounds.set(from, { running: rounds.next, next: { from, count: 0 } });
+    else this.#rounds.delete(from);
+    from.reportBacklog(isOpen);
   }
 
   #count(synapse: S, backlog: Backlog, impulse: Impulse, sign: 1 | -1): void {
@@ -135,9 +166,9 @@ export class TopicBacklogs<S extends Synapse> {
   /** Drops and counts the messages. */
   close(): void {
     for (const [synapse, backlog] of this.#backlogs) {
-      const count = backlog.impulses.length;
-      for (let impulse = backlog.impulses.shift(); impulse; impulse = backlog.impulses.shift())
-        this.#count(synapse, backlog, impulse, -1);
+      const count = backlog.messages.length;
+      for (let next = backlog.messages.shift(); next; next = backlog.messages.shift())
+        this.#count(synapse, backlog, next.impulse, -1);
       if (count > 0) synapse.dropped("closed", count);
     }
   }

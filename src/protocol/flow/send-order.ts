@@ -4,7 +4,7 @@
  * They leave in the order of their arrival, with three exceptions:
  * - Everything passes a topic that the peer holds, because its handler is full.
  * - On a congested link, everything passes a bulky topic whose senders are all still waiting. Such
- *   topics take turns.
+ *   topics take turns. An entry that `follows` another does not pass that one.
  * - A reply passes a topic that keeps overloading a queue whose senders do not wait.
  */
 import { LinkedList, type ListNode } from "../../util/collections/linked-list.ts";
@@ -49,6 +49,9 @@ export class Entry<T> {
   readonly sinceMs: number;
   /** True once its sender no longer waits. */
   isAccepted = false;
+  /** An earlier entry that this one must not pass on a congested link. */
+  follows: Entry<T> | undefined;
+  isQueued = true;
   readonly inLane: ListNode<Entry<T>>;
   readonly inOrder: ListNode<Entry<T>>;
 
@@ -127,6 +130,8 @@ export class SendOrder<T> {
   /** Removes an entry that is not sent. */
   remove(entry: Entry<T>): void {
     const { lane } = entry;
+    entry.isQueued = false;
+    entry.follows = undefined;
     this.entries.remove(entry.inOrder);
     lane.entries.remove(entry.inLane);
     lane.count -= 1;
@@ -224,7 +229,7 @@ export class SendOrder<T> {
     const bulky: Entry<T>[] = [];
     for (const lane of this.#lanes.values()) {
       const { first } = lane.entries;
-      if (first === undefined || this.#isStopped(lane)) continue;
+      if (first === undefined || this.#isStopped(lane) || this.#waitsForBurst(first)) continue;
       if (this.isPassable(lane)) bulky.push(first);
       else if (inOrder === undefined || first.number < inOrder.number) inOrder = first;
     }
@@ -235,6 +240,11 @@ export class SendOrder<T> {
       if (due === undefined || entry.lane.turn < due.lane.turn) due = entry;
     }
     return due ?? inOrder;
+  }
+
+  /** If its lane has an accepted entry, others must not pass it instead. */
+  #waitsForBurst({ follows, lane }: Entry<T>): boolean {
+    return follows?.isQueued === true && lane.acceptedCount === 0 && !this.#isStopped(follows.lane);
   }
 
   isPassable(lane: Lane<T>): boolean {

@@ -26,12 +26,16 @@ interface Mark {
 }
 
 export class SendWindow {
+  /** The rate of the last confirmation. Before the first, that of a slow link. */
+  bytesPerMs = 1_000;
+  roundTripMs: number = Number.POSITIVE_INFINITY;
+  /** Since when the oldest mark has been the next to be confirmed; undefined without a mark. */
+  awaitedSinceMs: number | undefined;
   readonly #marks: Mark[] = [];
   #sentBytes = 0;
   #markedBytes = 0;
   #confirmedBytes = 0;
   #bytesMax = bytesFirst;
-  #roundTripMs = Number.POSITIVE_INFINITY;
 
   /** True if a further message may be sent, however long it is. */
   get isOpen(): boolean {
@@ -39,8 +43,9 @@ export class SendWindow {
     return this.#sentBytes - this.#confirmedBytes < this.#bytesMax || this.#marks.length === 0;
   }
 
-  get awaitsConfirmation(): boolean {
-    return this.#marks.length > 0;
+  /** The bytes that the next confirmation covers. */
+  get markedBytes(): number {
+    return (this.#marks[0]?.sentBytes ?? 0) - this.#confirmedBytes;
   }
 
   /** The bytes that are not confirmed. */
@@ -56,12 +61,8 @@ export class SendWindow {
 
   mark(nowMs: number): void {
     const sentBytes = (this.#markedBytes = this.#sentBytes);
+    this.awaitedSinceMs ??= nowMs;
     this.#marks.push({ sentBytes, confirmedBytes: this.#confirmedBytes, sentMs: nowMs });
-  }
-
-  /** Notes the time of another exchange on the same connection, such as its handshake. */
-  measured(roundTripMs: number): void {
-    this.#roundTripMs = Math.min(this.#roundTripMs, roundTripMs);
   }
 
   /**
@@ -73,12 +74,14 @@ export class SendWindow {
     if (mark === undefined) return false;
     const tookMs = Math.max(1, nowMs - mark.sentMs);
     const byteCount = mark.sentBytes - mark.confirmedBytes;
-    this.measured(tookMs);
+    this.awaitedSinceMs = this.#marks.length > 0 ? nowMs : undefined;
+    this.roundTripMs = Math.min(this.roundTripMs, tookMs);
     // So few bytes hardly delay a mark: the route has become longer, or others fill its queues.
-    if (byteCount <= 1.25 * bytesMin) this.#roundTripMs += (tookMs - this.#roundTripMs) / 4;
+    if (byteCount <= 1.25 * bytesMin) this.roundTripMs += (tookMs - this.roundTripMs) / 4;
     this.#confirmedBytes = mark.sentBytes;
     if (byteCount === 0) return false;
-    const spanMs = gain * this.#roundTripMs + delayMs;
+    this.bytesPerMs = byteCount / tookMs;
+    const spanMs = gain * this.roundTripMs + delayMs;
     // A quick confirmation of few bytes shows only that the sender had little to send.
     const least = tookMs <= spanMs ? this.#bytesMax : bytesMin;
     const wanted = byteCount * Math.min(growthMax, spanMs / tookMs);

@@ -14,6 +14,8 @@ export interface FlowNotice {
   /** The peer must hold back the topic. A repeat reports progress. */
   readonly hold?: string;
   readonly release?: string;
+  /** True when a round of its backlog begins, false when the last one has ended. */
+  readonly backlog?: boolean;
 }
 
 /** What a client says about itself, in its hello and whenever it changes. */
@@ -87,6 +89,7 @@ type Shape<T> = Readonly<Record<keyof T, Kind | `${Kind}?`>>;
 export const clientNoticeShape: Shape<ClientNotice> = {
   hold: "text?",
   release: "text?",
+  backlog: "flag?",
   subscribe: "texts?",
   unsubscribe: "texts?",
   serve: "texts?",
@@ -110,6 +113,7 @@ export const helloShape: Shape<Omit<Hello, keyof ClientNotice>> = {
 export const serverNoticeShape: Shape<ServerNotice> = {
   hold: "text?",
   release: "text?",
+  backlog: "flag?",
   isNode: "flag?",
   droppedCount: "count?",
   synced: "count?",

@@ -90,7 +90,8 @@ export interface SessionSink extends HeartbeatSink, SubscriberSink {
   command?(name: string, data: Uint8Array): void;
 }
 
-export type FlowCommand = "HOLD" | "RELEASE" | "MARK" | "MARKED";
+const flowCommands = ["HOLD", "RELEASE", "MARK", "MARKED", "BACKLOG"] as const;
+export type FlowCommand = (typeof flowCommands)[number];
 
 const bodyBytesMaxDefault = 64 * 1024 * 1024;
 const handshakeTimeoutMsDefault = 30_000;
@@ -392,8 +393,7 @@ export class Session implements FrameHandler {
     if (this.#state === "handshake") this.#receiveHandshakeCommand(name, data);
     else if (name === "PING") this.#heartbeat.receivePing(data, !this.#reader.hasMore);
     else if (name === "PONG") this.#heartbeat.receivePong(data);
-    else if (name === "HOLD" || name === "RELEASE" || name === "MARK" || name === "MARKED")
-      this.#sink.flow?.(name, data);
+    else if (isFlowCommand(name)) this.#sink.flow?.(name, data);
     else if (this.#subscriptions !== undefined) this.#subscriptions.command(name, data);
     else this.#sink.command?.(name, data);
     // Other commands are ignored, as in libzmq: they may belong to a later revision.
@@ -495,6 +495,10 @@ export class Session implements FrameHandler {
 
 /** They control the opposite direction. All but the first three belong to a mesh. */
 const overtakingCommands = "HOLD RELEASE MARKED SUBSCRIBE CANCEL PEERS SYNC SYNCED".split(" ");
+
+function isFlowCommand(name: string): name is FlowCommand {
+  return flowCommands.some((each) => each === name);
+}
 
 function isReply(body: Span, flags: number): boolean {
   const control = (flags & frameFlags.command) === 0 ? undefined : parseTalkCommand(body);

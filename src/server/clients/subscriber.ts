@@ -25,6 +25,8 @@ interface Held extends Producer {
 
 /** In a full queue, each subscription still has room for this share of it, so that a flood displaces no rare type. */
 const reserve = 1 / 1_024;
+/** This share of the queue replaces the socket buffers, which the window keeps empty. */
+const slack = 1 / 4;
 /** The usual length of a line without its tail. */
 const headLength = 22;
 
@@ -51,7 +53,7 @@ export class Subscriber implements Lane {
     const { queueBytesMax } = this.#options;
     if (this.output.queuedBytes === 0) return false;
     const hasReserve = this.#heldBytes < reserve * queueBytesMax;
-    return this.output.queuedBytes >= (hasReserve ? 2 : 1) * queueBytesMax;
+    return this.output.queuedBytes >= (hasReserve ? 2 : 1 + slack) * queueBytesMax;
   }
 
   offer(tail: string): void {

@@ -165,3 +165,28 @@ describe("closing", () => {
     await expect.poll(() => images.length).toBe(40);
   });
 });
+
+test("the messages of a client's handler precede its reply, also while the server closes", async () => {
+  const site = await serve();
+  const { client } = await visit(site);
+  const ticks: number[] = [];
+  await site.plexus.react(Tick, (tick) => void ticks.push(tick)).ready;
+  const responder = client.answer(SetTarget, async () => {
+    void site.clients.close();
+    await pass(50);
+    await client.transmit(Tick, 1);
+    return "set";
+  });
+  await responder.ready;
+  await site.plexus.ask(SetTarget, order);
+  expect(ticks).toEqual([1]);
+});
+
+test("a client's awaited loop goes on while its link is silent", async () => {
+  const page = await visit(await serve());
+  await page.client.transmit(Tick, 0);
+  await expect.poll(() => page.client.status.getSnapshot().state).toBe("connected");
+  page.relay.stall();
+  for (const _ of countTo(10)) await page.client.transmit(Image, image, { timeoutMs: 8_000 });
+  expect(page.client.status.getSnapshot().state).toBe("connected");
+});

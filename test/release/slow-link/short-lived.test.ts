@@ -44,6 +44,8 @@ test.for([
     const options = [
       "--log",
       log,
+      "--max-size",
+      "1GB",
       "--host",
       "0.0.0.0",
       "--port",
@@ -52,7 +54,7 @@ test.for([
       tokenFile,
     ];
     const [file, ...args] = site.lan.host("server").command([...plexo, "serve", url, ...options]);
-    const server = spawn(file, args, { cwd: dirname(key), stdio: ["ignore", "pipe", "ignore"] });
+    const server = spawn(file, args, { cwd: dirname(key), stdio: ["ignore", "pipe", "inherit"] });
     context.onTestFinished(() => void server.kill("SIGKILL"));
     await once(server.stdout, "data");
     const subscribe = `${type}

@@ -168,3 +168,31 @@ test.for([[[fast]], [[fast, fast, fast]]])(
     expect(sent.length).toBeLessThan(600);
   },
 );
+
+test("an unawaited burst keeps its order across types on a slow link, while a stop passes it", async () => {
+  const { send, arrivals, sent } = scene([slow]);
+  for (let row = 0; row < 100; row++) void send("row", 50_000);
+  void send("done");
+  setTimeout(() => void send("stop"), 1_500);
+  await vi.advanceTimersByTimeAsync(6_000);
+  const topics = arrivals.map((id) => sent[id].topic);
+  expect([topics.indexOf("done"), topics.indexOf("stop") < 50]).toEqual([101, true]);
+});
+
+test.for([
+  ["a periodic sender keeps its pace", 50, 180, 200],
+  ["a bulk sender adds only what the pause has cost", 0, 1_000, 1_400],
+] as const)("while the peer is silent, %s", async ([, gapMs, countMin, countMax]) => {
+  const link = { ...slow };
+  const { send, sent } = scene([link]);
+  void (async () => {
+    for (let left = 5_000; left > 0; left--)
+      await Promise.all([send("sample", 10_000), gapMs > 0 && sleep(gapMs)]);
+  })();
+  await vi.advanceTimersByTimeAsync(3_000);
+  const before = sent.length;
+  link.bytesPerMs = 1e-3;
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(sent.length - before).toBeGreaterThanOrEqual(countMin);
+  expect(sent.length - before).toBeLessThanOrEqual(countMax);
+});

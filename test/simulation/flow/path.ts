@@ -89,6 +89,8 @@ export class Hop {
     setTimeout(() => this.outbox.hold(topic, isHeld), this.#spec.delayMs);
   }
 
+  reportBacklog(): void {}
+
   readonly #byName = new Map<string, WireSynapse>();
 
   #synapseOf(name: string, topic: string): WireSynapse {

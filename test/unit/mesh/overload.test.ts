@@ -102,10 +102,23 @@ test("a receiver that closes counts the backlog that it has not delivered", asyn
   station.react(Row, () => sleep(1_000), one);
   await robot.ready(Row);
   for (let row = 0; row < 50; row++) await robot.transmit(Row, row);
-  await robot.flush();
+  await sleep(100);
   await station.close();
   const { delivered, dropped, queueDepth } = station.statsOf(Row);
   expect([delivered + (dropped.closed ?? 0), queueDepth]).toEqual([50, 0]);
+});
+
+test("flush waits for a backlog, and rejects on a pair if the receiver closes with it", async () => {
+  const [robot, station] = await scenes.pair();
+  let count = 0;
+  station.react(Row, () => sleep(1_000).then(() => void count++), one);
+  await robot.ready(Row);
+  for (let row = 0; row < 20; row++) await robot.transmit(Row, row);
+  await robot.flush();
+  expect(count).toBeGreaterThanOrEqual(17);
+  for (let row = 0; row < 20; row++) await robot.transmit(Row, row);
+  void sleep(100).then(() => station.close());
+  await expect(robot.flush()).rejects.toThrow("had handled its backlog");
 });
 
 test("flush rejects once if a stalled subscriber has lost messages", async () => {
