@@ -6,7 +6,11 @@ import { Random } from "../../../src/testing/random.ts";
 import { tries } from "../../support/tries.ts";
 import { type LinkSpec, type Payload, pathOf, payloadOf } from "./path.ts";
 
-beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] }));
+// The slowest schedules last many minutes, with ten checks for silence in each second.
+const loopLimit = 200_000;
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"], loopLimit });
+});
 afterEach(() => void vi.useRealTimers());
 
 const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
