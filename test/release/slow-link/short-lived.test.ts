@@ -86,7 +86,7 @@ test.for([
     await once(server, "close");
     execFileSync(plexo[0], [plexo[1], "export", log, "dev.rig.Count.json", "-o", csv]);
     const [head, ...rows] = readFileSync(csv, "utf8").trim().split(/\r?\n/);
-    const logged = rows.map((row) => Number(row.split(",")[head.split(",").indexOf("count")]));
+    const logged = rows.map((row) => Number(row.split(",")[head.split(",").indexOf('"count"')]));
     const missingIn = (values: number[]) => confirmed.filter((count) => !values.includes(count));
     expect([missingIn(subscriber.valuesOf("count")), missingIn(logged)]).toEqual([[], []]);
   },
