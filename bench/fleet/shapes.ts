@@ -96,11 +96,6 @@ export const shapes: readonly Shape[] = [
     },
   },
   {
-    name: "protected",
-    title: "the same with `protectedState`",
-    plexo: (server, size) => firstRequests(server, size, `${server.url}?protectedState`),
-  },
-  {
     name: "all-respond",
     title: "all respond, ten replicas of each service: start and first request, per program",
     async plexo(server, size) {

@@ -36,6 +36,11 @@ export class Mosquitto implements AsyncDisposable {
     this.#options = options;
   }
 
+  /** Needs the option `countsTraffic`. */
+  get log(): string {
+    return readFileSync(this.#logFile, "utf8");
+  }
+
   /** Resolves when the broker accepts connections. */
   static async start(
     program: MosquittoProgram,

@@ -37,6 +37,8 @@ export interface Traffic {
 export class NatsServer implements AsyncDisposable {
   /** Not chosen by the system, which could give it to a client while the server is stopped. */
   readonly port: number;
+  /** What the server has logged since it took connections. */
+  log = "";
   readonly #file: string;
   readonly #folder: string;
   readonly #hasJetStream: boolean;
@@ -126,7 +128,7 @@ export class NatsServer implements AsyncDisposable {
       this.#monitorPort = Number(monitorAnnouncement.exec(line)?.[1] ?? this.#monitorPort);
       if (!line.includes(announcement)) continue;
       // If nobody read the log, the server would block at some point.
-      child.stderr.resume();
+      child.stderr.on("data", (bytes: Buffer) => (this.log += bytes.toString())).resume();
       return;
     }
     throw new Error(`${this.#file} ended before it took connections:\n${log.join("\n")}`);
@@ -160,12 +162,12 @@ export class NatsServer implements AsyncDisposable {
     this.#child?.kill("SIGCONT");
   }
 
-  /** The subjects that clients have subscribed to, except for replies and internal subjects. */
-  async subjects(): Promise<readonly string[]> {
+  /** The subjects that clients have subscribed to, by default except for replies and internal subjects. */
+  async subjects(except: RegExp = /^(?:_INBOX|\$)/): Promise<readonly string[]> {
     const response = await fetch(`http://127.0.0.1:${this.#monitorPort}/connz?subs=1`);
     const { connections } = (await response.json()) as Connections;
     const subjects = connections.flatMap((each) => each.subscriptions_list ?? []);
-    return subjects.filter((subject) => !/^(?:_INBOX|\$)/.test(subject)).sort();
+    return subjects.filter((subject) => !except.test(subject)).sort();
   }
 
   /** What the server delivers while a function runs. */

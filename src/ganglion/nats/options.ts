@@ -118,9 +118,8 @@ export interface NatsOptions extends GanglionOptions, NatsCredentials {
   /** Prefix of every subject, without the trailing dot: `plant7`. Default: none. */
   readonly prefix?: string | undefined;
   /**
-   * Sends heartbeats, snapshots and replies on subjects that read-only users may not publish
-   * to, and ignores them elsewhere. Set it in all programs that use kept types or requests on this server.
-   * Default: false.
+   * Declares that the permissions protect the `$values` subjects of each request type like its topic.
+   * A client with a login then sends a request only to the chosen replica. Default: false.
    */
   readonly protectedState?: boolean | undefined;
   /**

@@ -86,10 +86,12 @@ export class Testbed implements AsyncDisposable {
     }
     const { nats, mosquitto } = this.#servers;
     if (this.transport === "nats" && nats !== undefined) {
-      return forAll(`nats://${this.own(await NatsServer.start(nats.file)).address}`);
+      // The previous release needs this option for the control subjects of the current one.
+      const { address } = this.own(await NatsServer.start(nats.file));
+      return forAll(`nats://${address}?protectedState`);
     }
     if (this.transport === "mqtt" && mosquitto !== undefined) {
-      return forAll(this.own(await Mosquitto.start(mosquitto)).url);
+      return forAll(`${this.own(await Mosquitto.start(mosquitto)).url}?protectedState`);
     }
     if (this.transport === "websocket") {
       const url = `ws://127.0.0.1:${await freePort()}/`;

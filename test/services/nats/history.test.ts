@@ -19,7 +19,7 @@ import { namespace } from "../../support/neurons.ts";
 import { startMosquitto } from "../mqtt/broker.ts";
 import { startServer } from "./server.ts";
 
-const manual = readFileSync("docs/nats.md", "utf8") + readFileSync("docs/mqtt.md", "utf8");
+const manual = readFileSync("docs/permissions.md", "utf8");
 const blockOf = (start: string) => manual.slice(manual.indexOf(`\n${start}`)).split("```")[0];
 
 const brokers = {
@@ -74,7 +74,7 @@ describe.each(Object.entries(brokers))("%s", (_, start) => {
   test("the manual's read-only user fetches from its write-only user", async () => {
     const { url } = await start({ hasUsers: true });
     const join = async (user: string) =>
-      plexusOn(await openGanglion(`${url}?protectedState`, { user, password: "test" }));
+      plexusOn(await openGanglion(url, { user, password: "test" }));
     const SetPoint = new Neuron("SetPoint", namespace, jsonCodec(), { keep: "room", historyMs });
     const [dial, display] = [await join("dial"), await join("display")];
     await sendReadings(dial, 3, SetPoint);
@@ -99,7 +99,7 @@ test.each([
     configuration: `authorization { users: [${users.join()}] }`,
   });
   const join = async (user: string) =>
-    plexusOn(await openGanglion(`nats://${address}?protectedState`, { user, password: "test" }));
+    plexusOn(await openGanglion(`nats://${address}`, { user, password: "test" }));
   await sendReadings(await join("sensor"), 3);
   const reader = await join("reader");
   await expect(fetchAll(reader, await findSender(reader))).rejects.toMatchObject({

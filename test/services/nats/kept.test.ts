@@ -134,9 +134,7 @@ test.each(["publish", "subscribe"])(
     await hall.plexus.transmit(Door, back);
     await expect.poll(() => doors.entry("back")?.value).toEqual(back);
     expect(hall.incidents).toEqual([]);
-    expect(panel.incidents).toEqual([
-      expect.stringContaining(`${act} to $plexo.${Door.name} and $plexo.${Door.name}.*`),
-    ]);
+    expect(panel.incidents).toEqual([expect.stringContaining(`${act} to $plexo.${Door.name}.*`)]);
   },
 );
 
@@ -165,8 +163,8 @@ test("who may speak of one topic cannot speak of another one there", async () =>
   await hall.transmit(Door, front);
   // Says what is said of the one under the name of the other.
   const Gate = new Neuron("Gate", home, jsonCodec(), { keep: ({ name }) => name });
-  bare.subscribe(`$plexo.${Door.name}`, {
-    callback: (_, { data }) => bare.publish(`$plexo.${Gate.name}`, data),
+  bare.subscribe(`$plexo.${Door.name}.>`, {
+    callback: (_, { subject, data }) => bare.publish(subject.replace(Door.name, Gate.name), data),
   });
   await bare.flush();
   const { plexus: panel } = await join(server);

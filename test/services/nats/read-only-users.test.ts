@@ -1,21 +1,22 @@
-/** The permissions of docs/nats.md and docs/mqtt.md. */
+/** The permissions of the example in docs/permissions.md. */
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { BrokeredControl } from "../../../src/ganglion/brokered/control-carrier.ts";
-import { Namespace, Neuron, openGanglion, Plexus, Question } from "../../../src/index.ts";
+import { MqttConnection } from "../../../src/ganglion/mqtt/connection.ts";
+import { NatsLink } from "../../../src/ganglion/nats/link.ts";
+import { Namespace, Neuron, openGanglion, Plexus } from "../../../src/index.ts";
 import { fileStore } from "../../../src/store/index.ts";
 import { until } from "../../../src/testing/until.ts";
-import { jobOf } from "../../support/fleet.ts";
 import { startMosquitto } from "../mqtt/broker.ts";
 import { startServer } from "./server.ts";
 
 const SetPoint = new Neuron("SetPoint", new Namespace("dev.brewery"), jsonCodec(), {
   keep: "tank",
 });
-const manual = readFileSync("docs/nats.md", "utf8") + readFileSync("docs/mqtt.md", "utf8");
+const manual = readFileSync("docs/permissions.md", "utf8");
 const blockOf = (start: string) => manual.slice(manual.indexOf(`\n${start}`)).split("```")[0];
 
 async function join(url: string, user: string) {
@@ -52,11 +53,11 @@ const brokers = {
   },
 };
 
-describe.each(Object.entries(brokers))("with protectedState on %s", (name, startBroker) => {
-  const confirmed = name === "MQTT" ? "?protectedState&qos=1" : "?protectedState";
+describe.each(Object.entries(brokers))("on %s", (name, startBroker) => {
+  const confirmed = name === "MQTT" ? "?qos=1" : "";
 
   test("a reader sees a writer's value as fresh, early and late, without an incident", async () => {
-    const url = `${await startBroker()}?protectedState`;
+    const url = await startBroker();
     const [early, dial] = [await join(url, "display"), await join(url, "dial")];
     const states = [early.plexus.state(SetPoint)];
     await states[0].ready;
@@ -73,9 +74,8 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (name, start
     );
   });
 
-  test("a reader cannot change state, with or without the option, and a writer cannot read it", async () => {
-    const plainUrl = await startBroker();
-    const url = `${plainUrl}?protectedState`;
+  test("a reader cannot change state, and a writer cannot read it", async () => {
+    const url = await startBroker();
     const [office, chiller, display, dial] = [
       await join(url, "plant"),
       await join(url, "plant"),
@@ -86,10 +86,8 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (name, start
     const [running, peeking] = [chiller.plexus.state(SetPoint), dial.plexus.state(SetPoint)];
     peeking.ready.catch(() => {});
     await running.ready;
-    // These programs serve a value although the broker has refused it.
+    // This program serves a value although the broker has refused it.
     vi.spyOn(BrokeredControl.prototype, "messageRefused").mockImplementation(() => {});
-    const forger = await join(plainUrl, "display");
-    await forger.plexus.transmit(SetPoint, { tank: "A", celsius: 98 });
     await display.plexus.transmit(SetPoint, { tank: "A", celsius: 99 });
     await sleep(3_000);
     const late = (await join(url, "plant")).plexus.state(SetPoint);
@@ -130,57 +128,23 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (name, start
     expect(next.state(Durable).entry("A").value.celsius).toBe(99);
   });
 
-  test("a writer reports a reader that lacks the option", async () => {
+  test("a snapshot on a subject that a reader may publish is ignored, and reported", async () => {
     const url = await startBroker();
-    const { plexus, incidents } = await join(`${url}?protectedState`, "dial");
-    await plexus.transmit(SetPoint, { tank: "A", celsius: 12 });
-    await (await join(`${url}?protectedState`, "display")).plexus.state(SetPoint).ready;
-    (await join(url, "display")).plexus.state(SetPoint);
-    await until("it is reported", () => incidents.length > 0);
-    expect(incidents).toMatchObject([{ kind: "peer-refused" }]);
+    const [chiller, display] = [await join(url, "plant"), await join(url, "display")];
+    // The reader's own messages take the subjects that its login permits.
+    const medium = name === "MQTT" ? MqttConnection : NatsLink;
+    const method = name === "MQTT" ? "publish" : "publishUncounted";
+    const publish = medium.prototype[method];
+    vi.spyOn(medium.prototype, method).mockImplementation(function (subject, ...rest) {
+      return publish.call(this, subject.replace(/\$values./, ""), ...rest);
+    });
+    vi.spyOn(BrokeredControl.prototype, "messageRefused").mockImplementation(() => {});
+    await display.plexus.transmit(SetPoint, { tank: "A", celsius: 99 });
+    const state = chiller.plexus.state(SetPoint);
+    await expect.poll(() => chiller.incidents).toMatchObject([{ kind: "peer-refused" }]);
+    await state.ready;
+    expect(state.size).toBe(0);
   });
-
-  test("requests get their replies, but not from a responder without the option", async () => {
-    const url = await startBroker();
-    const [protectedJob, plainJob] = [jobOf(1), jobOf(2)];
-    const [requester, responder] = [
-      await join(`${url}?protectedState`, "plant"),
-      await join(`${url}?protectedState`, "plant"),
-    ];
-    await responder.plexus.answer(protectedJob, () => "done").ready;
-    await (await join(url, "plant")).plexus.answer(plainJob, () => "forged").ready;
-    expect(await requester.plexus.ask(protectedJob, "")).toBe("done");
-    const asking = requester.plexus.ask(plainJob, "", { timeoutMs: 2_000 });
-    await expect(asking).rejects.toMatchObject({ reason: "timed-out" });
-    await expect.poll(() => requester.incidents).toMatchObject([{ kind: "peer-refused" }]);
-  });
-
-  test("a program without the option is reported", async () => {
-    const url = await startBroker();
-    const reader = await join(`${url}?protectedState`, "plant");
-    await reader.plexus.state(SetPoint).ready;
-    await (await join(url, "plant")).plexus.transmit(SetPoint, { tank: "A", celsius: 12 });
-    await until("it is reported", () => reader.incidents.length > 0);
-    expect(reader.incidents).toMatchObject([
-      {
-        kind: "peer-refused",
-        message: expect.stringContaining("without the option protectedState"),
-      },
-    ]);
-  });
-});
-
-test("the MQTT ACL for requests lets them reach replicas", async () => {
-  const users = { shop: "test", cellar: "test" };
-  const url = `${(await startMosquitto({ users, acl: blockOf("user shop") })).url}?protectedState`;
-  const neuronOf = (name: string) => new Neuron(name, new Namespace("dev.brewery"), jsonCodec());
-  const Stock = new Question(neuronOf("Stock"), neuronOf("Level"));
-  const [shop, ...cellars] = await Promise.all(
-    ["shop", "cellar", "cellar"].map((user) => join(url, user)),
-  );
-  for (const { plexus } of cellars) await plexus.answer(Stock, (count) => count).ready;
-  for (let count = 0; count < 20; count++) expect(await shop.plexus.ask(Stock, count)).toBe(count);
-  expect([shop, ...cellars].flatMap(({ incidents }) => incidents)).toEqual([]);
 });
 
 test("NATS refuses a password file that others can read", async () => {
@@ -191,8 +155,8 @@ test("NATS refuses a password file that others can read", async () => {
   await expect(opening).rejects.toThrow("other users can access the password file");
 });
 
-describe("without the option, on NATS", () => {
-  const control = `"$plexo.${SetPoint.name}", "$plexo.${SetPoint.name}.*"`;
+describe("with all control subjects, on NATS", () => {
+  const control = `"$plexo.${SetPoint.name}.>"`;
   const usersWith = (permissions: string) => `authorization { users: [
     { user: plant, password: test }, { user: guest, password: test, permissions: { ${permissions} } }
   ] }`;
@@ -258,12 +222,9 @@ describe("without the option, on NATS", () => {
     const { plexus, incidents } = await join(`nats://${server.address}`, "guest");
     await plexus.transmit(SetPoint, { tank: "A", celsius: 12 });
     await until("both are reported", () => incidents.length === 2);
-    const subjects = `to $plexo.${SetPoint.name} and $plexo.${SetPoint.name}.*`;
-    const advice = "protectedState, set it here too; otherwise check that this client may";
-    for (const action of ["publish", "subscribe"]) {
-      expect(incidents.map(({ message }) => message)).toContainEqual(
-        expect.stringContaining(`${advice} ${action} ${subjects}`),
-      );
-    }
+    expect(incidents.map(({ message }) => message.split(",")[0]).sort()).toEqual([
+      `the NATS server does not let this client publish to $plexo.${SetPoint.name}.$values.*`,
+      `the NATS server does not let this client subscribe to $plexo.${SetPoint.name}.*`,
+    ]);
   });
 });

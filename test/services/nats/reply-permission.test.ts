@@ -1,4 +1,4 @@
-/** A requester needs the subjects of its replies; see "Login and permissions" in docs/nats.md. */
+/** A requester needs the subjects of its replies; see docs/permissions.md. */
 import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Neuron, openGanglion, Plexus, Question } from "../../../src/index.ts";
@@ -30,7 +30,7 @@ async function requesterWithout(deniedSubject) {
 }
 
 test("a requester that may not receive its replies learns which permission it lacks", async () => {
-  const { till, incidents } = await requesterWithout("$plexo.dev.shop.Counted.json.*");
+  const { till, incidents } = await requesterWithout("$plexo.dev.shop.Counted.json.$values.*");
   await expect(till.ask(Stock, {}, { timeoutMs: 3_000 })).rejects.toMatchObject({
     reason: "unheard",
   });
@@ -40,7 +40,7 @@ test("a requester that may not receive its replies learns which permission it la
       {
         kind: "connection-failed",
         topic: "dev.shop.Counted.json",
-        message: expect.stringContaining("subscribe to $plexo.dev.shop.Counted.json.*"),
+        message: expect.stringContaining("subscribe to $plexo.dev.shop.Counted.json.$values.*"),
       },
     ]);
 });

@@ -3,7 +3,7 @@
 import { ByteReader } from "../../../protocol/byte-reader.ts";
 import { ByteWriter } from "../../../protocol/byte-writer.ts";
 import { idHeaderName, idTextOf } from "../../../protocol/nats-headers.ts";
-import { protectedSubjectOf } from "../control-subjects.ts";
+import { valuesSubjectOf } from "../control-subjects.ts";
 import { type Arrival, headersOf, readArrival } from "../marks.ts";
 
 /** Addressees besides a peer: all replicas, and those that have unsubscribed from the request topic. */
@@ -11,7 +11,7 @@ export const toReplicas = "all";
 export const toUnsubscribed = "relay";
 
 export function directSubjectOf(topic: string, to: string): string {
-  return protectedSubjectOf(topic, `$to-${to}`);
+  return valuesSubjectOf(topic, `$to-${to}`);
 }
 
 /** The inverse of `directSubjectOf`; undefined for other subjects. */

@@ -1,4 +1,5 @@
 /** Messages and kept values between the current code and the previous release, in both directions. */
+import { until } from "../../../../src/testing/until.ts";
 import { checkSame } from "../check-same.ts";
 import type { Playable } from "../playable.ts";
 import {
@@ -17,7 +18,39 @@ export function keptVersionCasesOf(servers: Servers): readonly Playable[] {
       (transport) => `kept values; ${transport}; ${publisher} keeps, ${subscriber} subscribes`,
       (testbed) => play(testbed, publisher, subscriber),
     );
-  return [...cases("previous", "ours"), ...cases("ours", "previous")];
+  const unprotected = (publisher: Version, subscriber: Version) =>
+    onEachTransport(
+      servers,
+      (transport) =>
+        `kept values; ${transport}; ${publisher} keeps, ${subscriber} subscribes, without protectedState`,
+      (testbed) => playUnprotected(testbed, publisher, subscriber),
+    ).filter(({ name }) => /; (nats|mqtt);/.test(name));
+  return [cases, unprotected].flatMap((casesOf) => [
+    ...casesOf("previous", "ours"),
+    ...casesOf("ours", "previous"),
+  ]);
+}
+
+/** The current program reports the other. */
+async function playUnprotected(
+  testbed: Testbed,
+  publishes: Version,
+  subscribes: Version,
+): Promise<void> {
+  const [[url = ""] = []] = await testbed.network(1);
+  const start = async (name: string, version: Version): Promise<KeptProgram> => {
+    const command = commandOf(version, "kept", "kept", [url.replace("?protectedState", "")]);
+    const program = testbed.own(new KeptProgram(name, command));
+    await program.listening();
+    return program;
+  };
+  const publisher = await start("the publisher", publishes);
+  publisher.do({ foo: "a 1" });
+  const subscriber = await start("the subscriber", subscribes);
+  subscriber.do({ follow: true });
+  const { incidents } = publishes === "ours" ? publisher : subscriber;
+  const isReported = () => incidents.some((each) => each.includes("protectedState"));
+  await until("the previous release is reported", isReported);
 }
 
 async function play(testbed: Testbed, publishes: Version, subscribes: Version): Promise<void> {
