@@ -29,14 +29,14 @@ export const filterOptionTable: OptionTable<FilterOptions> = {
 };
 
 export class Filter {
-  readonly #relevant: readonly TopicPattern[] | undefined;
+  readonly relevant: readonly TopicPattern[] | undefined;
   readonly #ignored: readonly TopicPattern[];
   readonly #codecs: ReadonlySet<string> | undefined;
 
   /** @throws {UsageError} if a pattern or a codec's name is malformed. */
   constructor(options: FilterOptions) {
     const { relevant, ignored = [], codecs } = options;
-    this.#relevant = relevant?.map((each) => patternOf(each, "relevant"));
+    this.relevant = relevant?.map((each) => patternOf(each, "relevant"));
     this.#ignored = ignored.map((each) => patternOf(each, "ignored"));
     this.#codecs = codecs && new Set(codecs.map(nameOfCodec));
   }
@@ -44,13 +44,13 @@ export class Filter {
   /** True if the filter accepts every topic. */
   get acceptsAll(): boolean {
     if (this.#codecs !== undefined || this.#ignored.length > 0) return false;
-    return this.#relevant?.includes(">") ?? true;
+    return this.relevant?.includes(">") ?? true;
   }
 
   passes(topic: string): boolean {
     if (this.#codecs !== undefined && !this.#codecs.has(codecNameOf(topic))) return false;
     if (this.#ignored.some((pattern) => matches(pattern, topic))) return false;
-    return this.#relevant?.some((pattern) => matches(pattern, topic)) ?? true;
+    return this.relevant?.some((pattern) => matches(pattern, topic)) ?? true;
   }
 }
 

@@ -19,6 +19,11 @@ export function readCredentialsFile(path: string): string {
   return decodeFileText(read(path, "credentials", credentialsBytesMax), path);
 }
 
+/** Like `readCredentialsFile`, without the final line break. */
+export function readPasswordFile(path: string): string {
+  return readCredentialsFile(path).replace(/\r?\n$/, "");
+}
+
 /**
  * Reads certificates or a private key in PEM format.
  * @throws {TransportError} if the file cannot be read, or is too long.

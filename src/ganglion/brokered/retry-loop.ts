@@ -19,6 +19,8 @@ export interface Dialer {
 
 export class RetryLoop {
   readonly backOff: BackOff;
+  /** Why the last attempt has failed; undefined if it has not. */
+  lastError: PlexoError | undefined;
   readonly #waitsForServer: boolean;
   #pause: { readonly timer: ClockTimer; readonly end: () => void } | undefined;
   #isStopped = false;
@@ -53,16 +55,17 @@ export class RetryLoop {
   }
 
   async #run(dialer: Dialer, isFinal: (isRefused: boolean) => boolean): Promise<void> {
-    let lastMessage: string | undefined;
     while (!this.#isStopped) {
       try {
-        return await dialer.connect();
+        await dialer.connect();
+        this.lastError = undefined;
+        return;
       } catch (cause) {
         if (this.#isStopped) break;
         const { error, isRefused } = dialer.explain(cause);
         if (isFinal(isRefused)) throw error;
-        dialer.report(error, error.message === lastMessage);
-        lastMessage = error.message;
+        dialer.report(error, error.message === this.lastError?.message);
+        this.lastError = error;
       }
       await this.pause(this.backOff.next());
     }

@@ -4,11 +4,11 @@ import type { IClientOptions } from "mqtt";
 import { isBundledWithBuiltins, loadUnbundled } from "../../codec/optional-package.ts";
 import { formatAddress, portMax } from "../../io/address.ts";
 import { completeBackOff } from "../../io/back-off.ts";
-import { readCertificateFile, readCredentialsFile } from "../../io/credentials-file.ts";
+import { readCertificateFile, readPasswordFile } from "../../io/credentials-file.ts";
 import { asBuffer } from "../../io/node-buffer.ts";
 import { checkCount, checkMilliseconds } from "../../util/checks/ranges.ts";
 import { UsageError } from "../../util/errors.ts";
-import type { MqttOptions } from "./options.ts";
+import { hasLogin, type MqttOptions } from "./options.ts";
 
 /** What the package `mqtt` exports. */
 export type MqttLibrary = typeof import("mqtt");
@@ -39,6 +39,7 @@ export interface LinkOptions {
   readonly retryMinMs: number;
   readonly retryMaxMs: number;
   readonly heartbeatMs: number;
+  readonly hasLogin: boolean;
   /** The size limit of a packet that is sent. The broker may have a lower one. */
   readonly packetBytesMax: number;
   /** Called for each connection. @throws {TransportError} if a file cannot be read. */
@@ -88,6 +89,7 @@ export function linkOptionsOf(options: MqttOptions, will?: Will): LinkOptions {
     waitForServer: options.waitForServer === true,
     ...completeBackOff(options),
     heartbeatMs,
+    hasLogin: hasLogin(options),
     packetBytesMax,
     clientOptions: () => ({
       protocol: tls === undefined ? "mqtt" : "mqtts",
@@ -101,7 +103,7 @@ export function linkOptionsOf(options: MqttOptions, will?: Will): LinkOptions {
       },
       ...(user !== undefined && { username: user }),
       ...(password !== undefined && { password }),
-      ...(passwordFile !== undefined && { password: passwordIn(passwordFile) }),
+      ...(passwordFile !== undefined && { password: readPasswordFile(passwordFile) }),
       ...(tls?.caFile !== undefined && { ca: readCertificateFile(tls.caFile) }),
       ...(tls?.certFile !== undefined && { cert: readCertificateFile(tls.certFile) }),
       ...(tls?.keyFile !== undefined && { key: readCertificateFile(tls.keyFile) }),
@@ -112,8 +114,4 @@ export function linkOptionsOf(options: MqttOptions, will?: Will): LinkOptions {
 
 export function willOptionOf(will: Will, qos: 0 | 1): NonNullable<IClientOptions["will"]> {
   return { topic: will.topic, payload: asBuffer(will.payload), retain: will.retain === true, qos };
-}
-
-function passwordIn(path: string): string {
-  return readCredentialsFile(path).replace(/\r?\n$/, "");
 }

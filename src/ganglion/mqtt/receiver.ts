@@ -32,7 +32,7 @@ export interface ReceiverParts {
   readonly hasDevices: boolean;
   /** The synapse of a topic. Counts the drop and returns undefined if there is none. */
   synapseFor(topic: string | undefined): MqttSynapse | undefined;
-  /** Whether the pattern `>` takes a message without an id. Counts the drop if not. */
+  /** Whether to take a message without an id, which the pattern `>` does not. Counts the drop if not. */
   takesWithoutId(topic: string): boolean;
   /** Whether to accept what another program has read from a device. */
   admitsReading(topic: string): boolean;
@@ -168,7 +168,7 @@ export class MqttReceiver {
     const receive = (message: MqttMessage): void => {
       const name = message.topic.slice(0, -readingSuffix.length);
       if (filterMatches(filter.split("/"), name.split("/")))
-        this.#receive(target, topic, subscriber, { ...message, topic: name }, true);
+        this.#receive(topic, subscriber, { ...message, topic: name }, true);
     };
     const subscriber: TopicSubscriber = {
       kind: "plexo",
@@ -183,12 +183,14 @@ export class MqttReceiver {
       receive: (message) =>
         filter.endsWith("#") && message.topic.endsWith(readingSuffix)
           ? receive(message)
-          : this.#receive(target, topic, subscriber, message),
+          : this.#receive(topic, subscriber, message),
       settled: (refusal) => {
         subscriber.isInEffect = true;
         subscriber.refusal = refusal;
         // Without their own subscription, the states get the member's share, and snapshots.
-        if (refusal !== undefined && !isForStates) this.#parts.refused(target, refusal);
+        if (refusal === undefined || isForStates) return;
+        this.#subscriptions.denied(target);
+        this.#parts.refused(target, refusal);
       },
     };
     if (group !== undefined) {
@@ -210,7 +212,6 @@ export class MqttReceiver {
 
   /** @param topic Undefined if the subscription is a pattern. */
   #receive(
-    target: TopicPattern,
     topic: string | undefined,
     subscriber: TopicSubscriber,
     message: MqttMessage,
@@ -231,7 +232,7 @@ export class MqttReceiver {
       }
       const hasId = arrival.label !== undefined;
       // `>` also matches the topics of devices, and a second bridge would publish them again.
-      if (!hasId && target === ">" && !parts.takesWithoutId(synapse.topic)) {
+      if (!hasId && !parts.takesWithoutId(synapse.topic)) {
         this.#reportIgnored(synapse.topic, arrival.notes?.isRequest === true);
         return;
       }

@@ -23,7 +23,9 @@ export interface SenderParts {
   readonly traces: OutgoingTraces;
   readonly schemaBytesMax: number;
   readonly requests: MqttRequests;
-  qosOf(impulse: Impulse): 0 | 1;
+  readonly qos: 0 | 1;
+  /** A device's reading has arrived at QoS 0, and an ACL that forbids its plexo topic is no error. */
+  isReading(impulse: Impulse): boolean;
   /** Whether the message goes to the reading topic of its type. */
   isAside(impulse: Impulse): boolean;
   readonly member: GroupMember | undefined;
@@ -96,6 +98,13 @@ export class MqttSender implements Carrier<MqttSynapse> {
       synapse.dropped("unsendable", 1, new UsageError("plexo topics need a broker with MQTT 5"));
       return;
     }
+    const { permissions } = link;
+    const refusal = permissions.refusalOf(mqttTopic);
+    const isReading = this.#parts.isReading(impulse);
+    if (refusal !== undefined) {
+      if (!isReading) this.#parts.refused(synapse, refusal);
+      return;
+    }
     const expected = requests.expectedFor(synapse.topic, label);
     const userProperties = userPropertiesOf(label, wire.hashText, marks);
     // A broker cannot suppress the echoes of a shared subscription.
@@ -115,17 +124,19 @@ export class MqttSender implements Carrier<MqttSynapse> {
     }
     if (isOwn) wire.lastSent = label;
     if (isOwn) wire.wasAside = isAside;
-    if (this.#parts.qosOf(impulse) === 0 && expected === undefined)
+    const isConfirmed = (this.#parts.qos === 1 && !isReading) || permissions.isInDoubt(mqttTopic);
+    if (!isConfirmed && expected === undefined)
       connection.publish(mqttTopic, bytes, properties, byteCount);
     else {
       // A request goes at QoS 1, because the PUBACK says whether it had a subscriber.
       connection.publishConfirmed(mqttTopic, bytes, properties, false, (outcome) => {
+        permissions.note(mqttTopic, outcome);
         if (outcome === "unconfirmed") this.#unconfirmedCount += 1;
         else if (outcome === "unheard")
           requests.expectedFor(synapse.topic, label)?.handler.foundNobody();
         else if (outcome === "accepted") return;
         else if (outcome.details["isUnconfirmed"]) synapse.dropped("unconfirmed", 1, outcome);
-        else this.#parts.refused(synapse, outcome);
+        else if (!isReading) this.#parts.refused(synapse, outcome);
       });
     }
   }

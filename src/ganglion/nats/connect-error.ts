@@ -32,6 +32,15 @@ function reasonIn(cause: unknown): string | undefined {
   return isSilentClose ? "nobody listens there, or connections are closed at once" : undefined;
 }
 
+/** True if no server has responded. */
+export function isAbsence(cause: unknown): boolean {
+  const { cause: inner, name } = (cause ?? {}) as Readonly<Record<"cause" | "name", unknown>>;
+  if ((reasonIn(cause) ?? reasonIn(inner)) !== undefined) return true;
+  return (
+    name === "TimeoutError" || /connection (?:refused|closed)|^disconnected/i.test(reasonOf(cause))
+  );
+}
+
 /** Node's code for a certificate that does not name the server. */
 const wrongHostCode = "ERR_TLS_CERT_ALTNAME_INVALID";
 

@@ -1,6 +1,6 @@
 /** Checks NATS credentials and builds the authenticator. No error message contains a secret. */
 import type { Authenticator } from "@nats-io/transport-node";
-import { readCredentialsFile } from "../../io/credentials-file.ts";
+import { readCredentialsFile, readPasswordFile } from "../../io/credentials-file.ts";
 import { UsageError } from "../../util/errors.ts";
 import type { NatsLibrary } from "./load-library.ts";
 import type { NatsCredentials, NatsOptions } from "./options.ts";
@@ -21,7 +21,9 @@ export function checkCredentials(given: NatsCredentials): void {
       details: { given: named },
     });
   }
-  if (given.password === undefined || given.user !== undefined) return;
+  if (given.password !== undefined && given.passwordFile !== undefined)
+    throw new UsageError("password and passwordFile are both given; give only one");
+  if ((given.password ?? given.passwordFile) === undefined || given.user !== undefined) return;
   throw new UsageError("a password is given without a user; give both, or a token");
 }
 
@@ -29,10 +31,13 @@ export function checkCredentials(given: NatsCredentials): void {
  * Returns the authenticator, which rereads its file on each call; undefined without credentials.
  */
 export function authenticatorOf(
-  { user, password, token, nkeyFile, credentialsFile }: NatsCredentials,
+  { user, password, passwordFile, token, nkeyFile, credentialsFile }: NatsCredentials,
   library: NatsLibrary,
 ): Authenticator | undefined {
-  if (user !== undefined) return library.usernamePasswordAuthenticator(user, password);
+  if (user !== undefined) {
+    const secret = passwordFile === undefined ? password : () => readPasswordFile(passwordFile);
+    return library.usernamePasswordAuthenticator(user, secret);
+  }
   if (token !== undefined) return library.tokenAuthenticator(token);
   if (nkeyFile !== undefined) {
     return library.nkeyAuthenticator(() => seedOf(readCredentialsFile(nkeyFile), nkeyFile));

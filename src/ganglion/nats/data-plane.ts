@@ -74,6 +74,8 @@ export interface DataPlaneOwner {
   called?(topic: string, payload: Uint8Array, notes: ArrivalMetadata): void;
   /** There is room for messages again. */
   writable(): void;
+  /** The server has refused a subscription with wildcards. */
+  patternRefused(): void;
   /** Reports a failure that no caller can catch. */
   failed(what: string, cause: unknown): void;
   report(incident: Incident): void;

@@ -6,6 +6,7 @@
  * - `unref` for the socket and the heartbeat timer: the process stays alive until the ganglion is
  *   closed.
  * - Telling a slow link from a silent one: a message that takes three heartbeats ends the connection.
+ * - The errors of its reconnects: no incident says why the client stays offline.
  * - Counting buffered bytes: the warning at exit misses long messages.
  * - Sending and reading raw bytes: short messages are slower.
  */
@@ -42,6 +43,7 @@ interface ConnectionInternals {
     readonly outbound?: { size?(): number };
     readonly connected?: boolean;
     flushPending?: () => void;
+    dial?: (server: unknown) => Promise<void>;
     sendCommand?(bytes: Uint8Array): void;
   };
 }
@@ -53,6 +55,21 @@ export function holdProcess(connection: NatsConnection, isReferenced: boolean): 
     if (isReferenced) handle?.ref();
     else handle?.unref();
   }
+}
+
+/** Passes on the error of each failed attempt to reconnect, which the library discards. */
+export function watchFailedAttempts(
+  connection: NatsConnection,
+  failed: (cause: unknown) => void,
+): void {
+  const { protocol } = connection as unknown as ConnectionInternals;
+  const dial = protocol?.dial?.bind(protocol);
+  if (protocol === undefined || dial === undefined) return;
+  protocol.dial = (server) => {
+    const attempt = dial(server);
+    attempt.catch(failed);
+    return attempt;
+  };
 }
 
 /** The bytes that the library and its socket have not passed to the operating system yet. */

@@ -27,6 +27,8 @@ export interface NatsTlsOptions {
 export interface NatsCredentials {
   readonly user?: string | undefined;
   readonly password?: string | undefined;
+  /** A file with the password. It is read for each connection. */
+  readonly passwordFile?: string | undefined;
   readonly token?: string | undefined;
   /** A file with the seed of an nkey, which begins with SU. It is read for each connection. */
   readonly nkeyFile?: string | undefined;
@@ -189,6 +191,7 @@ export const natsLimitTable: OptionTable<Omit<NatsOptions, "servers">> = {
   inboxPrefix: "a string",
   user: "a string",
   password: "a secret",
+  passwordFile: "a string",
   token: "a secret",
   nkeyFile: "a string",
   credentialsFile: "a string",

@@ -31,7 +31,7 @@ export const natsUrls: GanglionUrls<"nats", OpenNatsOptions, NatsGanglion> = {
     ?stream=NAME                 stores messages, and delivers stored ones
     ?waitForServer               waits for a server that is not running yet`,
   async make(url, options) {
-    const { options: ofUrl, isTlsOff, passwordFile } = readNatsUrl(url);
+    const { options: ofUrl, isTlsOff } = readNatsUrl(url);
     checkOptions("openGanglion", options as Omit<NatsOptions, "servers">, natsLimitTable);
     const { NatsGanglion } = await import("../nats.ts");
     if (isTlsOff && options.tls !== undefined) {
@@ -41,21 +41,21 @@ export const natsUrls: GanglionUrls<"nats", OpenNatsOptions, NatsGanglion> = {
     const tls = ofUrl.tls && { tls: { ...options.tls, ...ofUrl.tls } };
     // The ganglion refuses a stream without a name.
     const stream = (ofUrl.stream ?? options.stream) && { ...options.stream, ...ofUrl.stream };
-    const login = passwordFile !== undefined && { password: await readPassword(passwordFile) };
+    if (ofUrl.passwordFile !== undefined) await checkPasswordFile(ofUrl.passwordFile);
     return new NatsGanglion({
       ...options,
       ...ofUrl,
       ...tls,
-      ...login,
       stream: stream as NatsStreamOptions | undefined,
     });
   },
   hasSubjects: true,
 };
 
-async function readPassword(path: string): Promise<string> {
+/** @throws {UsageError} (rejects) if other users can access the file. */
+async function checkPasswordFile(path: string): Promise<void> {
   const { readSecretFile } = await import("../../io/key-file.ts");
-  return (await readSecretFile(path, "password")).replace(/\r?\n$/, "");
+  await readSecretFile(path, "password");
 }
 
 /** Only `false` and `0` turn it off, so that a mistake never weakens a connection. */
@@ -77,6 +77,8 @@ const parameters = {
   user: asText,
   passwordFile: asFile,
   ca: asFile,
+  cert: asFile,
+  key: asFile,
   tls: asTls,
   waitForServer: asFlag,
   stream: asText,
@@ -92,7 +94,6 @@ interface NatsUrl {
   readonly options: NatsOptions;
   /** True for `tls=false`, which does not require TLS. */
   readonly isTlsOff: boolean;
-  readonly passwordFile?: string | undefined;
 }
 
 /** Parses without `URL`, which would take a comma-separated list of servers for one host. */
@@ -107,14 +108,17 @@ export function readNatsUrl(url: string): NatsUrl {
         "?user=NAME&passwordFile=FILE, or give user and password as options",
     );
   }
-  const { passwordFile, replicas, ...values } = readParameters(
+  const { ca, cert, key, replicas, ...values } = readParameters(
     url,
     new URLSearchParams(query),
     parameters,
   );
-  const { inbox, credentials, nkey, ca, tls, stream, service, from, domain, ...others } = values;
-  if (tls === false && ca !== undefined) {
-    throw urlError(url, "it has tls=false, but ca requires TLS; remove one of them");
+  const { inbox, credentials, nkey, tls, stream, service, from, domain, ...others } = values;
+  const files = withoutUndefined({ caFile: ca, certFile: cert, keyFile: key });
+  const hasFiles = (ca ?? cert ?? key) !== undefined;
+  if (tls === false && hasFiles) {
+    const name = ca === undefined ? "a client certificate" : "ca";
+    throw urlError(url, `it has tls=false, but ${name} requires TLS; remove one of them`);
   }
   if (stream === undefined && (service ?? from ?? domain ?? replicas) !== undefined) {
     throw urlError(
@@ -128,11 +132,11 @@ export function readNatsUrl(url: string): NatsUrl {
     inboxPrefix: inbox,
     credentialsFile: credentials,
     nkeyFile: nkey,
-    tls: tls === true || ca !== undefined ? withoutUndefined({ caFile: ca }) : undefined,
+    tls: tls === true || hasFiles ? files : undefined,
     stream:
       stream === undefined
         ? undefined
         : withoutUndefined({ name: stream, service, from, domain, replicas }),
   });
-  return { options, isTlsOff: tls === false, ...withoutUndefined({ passwordFile }) };
+  return { options, isTlsOff: tls === false };
 }

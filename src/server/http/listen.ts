@@ -10,6 +10,7 @@ import {
 import type { AddressInfo } from "node:net";
 import { allHosts, formatAddress, type TcpAddress } from "../../io/address.ts";
 import { readPemFile, readSecretFile } from "../../io/key-file.ts";
+import { renewing } from "../../io/renewing-certificate.ts";
 import { TransportError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 
@@ -55,7 +56,11 @@ export async function listenHttp(
   const tls = cert && key && { cert: await readPemFile(cert), key: await readSecretFile(key) };
   try {
     const server = tls
-      ? (await import("node:https")).createServer({ ...options, ...tls }, handle)
+      ? renewing(
+          (await import("node:https")).createServer({ ...options, ...tls }, handle),
+          cert,
+          key,
+        )
       : createServer(options, handle);
     server.maxConnections = 4_096;
     // After a restart, all devices connect at once. One beyond the backlog retries only after seconds.

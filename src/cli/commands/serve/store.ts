@@ -9,7 +9,6 @@ import type { Catalog } from "../../../server/catalog/catalog.ts";
 import { SentStore } from "../../../server/store/sent-store.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import { withLoginHidden } from "../../connect/via.ts";
-import { isPrivateChild } from "../../private-child.ts";
 import { report, type Shell } from "../../shell.ts";
 import { type ServeFlags, storeDefault } from "./flags.ts";
 
@@ -20,8 +19,6 @@ export function attachStore(
   { store: given, port }: ServeFlags,
   shell: Shell,
 ): SentStore | undefined {
-  // A store in the working directory belongs to another server.
-  if (isPrivateChild(shell)) return undefined;
   const marks = [...urls.map(withLoginHidden), ...(port === 0 ? [] : [`port ${port}`])];
   const store = new SentStore(
     catalog.plexus,

@@ -54,6 +54,7 @@ export class CallCopies {
       subject: this.#subjects.of(target),
       queue,
       isOptional: true,
+      denied: () => this.subscriptions.denied(target),
       callback: (error, message) => {
         if (error !== null) return;
         if (isUnstored(message.headers)) {

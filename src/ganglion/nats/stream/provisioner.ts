@@ -2,11 +2,12 @@
  * Creates the stream if it is missing, and uses an existing one if it matches the options.
  *
  * A stream captures the subjects in its configuration. If plexo created the stream, plexo adds
- * subjects as new topics are used, one namespace at a time, and recreates the stream if the server
+ * subjects as new topics are used, and recreates the stream if the server
  * loses its store. plexo never changes other streams.
  */
 
 import type { JetStreamManager, StreamConfig, StreamInfo } from "@nats-io/jetstream";
+import { isPattern } from "../../../core/topic.ts";
 import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { bucketNameOf } from "../../../protocol/nats-bucket.ts";
@@ -47,6 +48,9 @@ const nsPerMs = 1_000_000;
  * update has survived, and tries at most this many times.
  */
 const triesMax = 10;
+const lateUpdateMs = 2_000;
+/** With this many subjects in one namespace, the stream captures all of it. */
+const singleSubjectsMax = 100;
 const tryPauses = { retryMinMs: 10, retryMaxMs: 500 };
 
 /** The part of a topic that marks messages whose reactants failed too often. */
@@ -219,10 +223,7 @@ export class StreamProvisioner {
    * @returns False if the stream does not capture it, and plexo may not change the stream.
    * @throws {TransportError} (rejects) if this has failed, but may work later.
    */
-  async ensureCaptured(
-    subject: string,
-    scope: "namespace" | "subject" = "namespace",
-  ): Promise<boolean> {
+  async ensureCaptured(subject: string): Promise<boolean> {
     const { description } = (await this.#find()) ?? (await this.#recreate());
     if (this.captures(subject)) return true;
     // Each stream has its own dead letters, and must not take those of the others.
@@ -231,8 +232,22 @@ export class StreamProvisioner {
     }
     const namespace = this.#subjects.namespaceOf(subject);
     if (description !== ownDescription || namespace === undefined) return false;
-    await this.#add(scope === "subject" ? subject : namespace);
+    // A stream acks the requests in its subjects, so it captures no more than it must.
+    const isCrowded =
+      this.#captured.filter((each) => covers(namespace, each)).length >= singleSubjectsMax;
+    await this.#add(isPattern(subject) || isCrowded ? namespace : subject);
+    // A program on a slow link can still overwrite the update, and a subscriber would not notice.
+    const check = (): void => void this.#restore(subject);
+    systemClock.startTimer(lateUpdateMs, check).unref();
     return true;
+  }
+
+  async #restore(subject: string): Promise<void> {
+    // After a failure, the next publisher or subscriber adds the subject.
+    try {
+      if ((await this.#find()) !== undefined && !this.captures(subject))
+        await this.ensureCaptured(subject);
+    } catch {}
   }
 
   /**
@@ -320,31 +335,31 @@ export class StreamProvisioner {
   }
 
   /** Adds a subject once for all concurrent callers. */
-  #add(namespace: string): Promise<void> {
-    const known = this.#additions.get(namespace);
+  #add(subject: string): Promise<void> {
+    const known = this.#additions.get(subject);
     if (known !== undefined) return known;
     const addition = this.#lastAddition
-      .then(() => this.#tryToAdd(namespace))
-      .finally(() => this.#additions.delete(namespace));
-    this.#additions.set(namespace, addition);
+      .then(() => this.#tryToAdd(subject))
+      .finally(() => this.#additions.delete(subject));
+    this.#additions.set(subject, addition);
     this.#lastAddition = addition.catch(() => {});
     return addition;
   }
 
-  async #tryToAdd(namespace: string): Promise<void> {
+  async #tryToAdd(subject: string): Promise<void> {
     const { name } = this.#options;
     const backOff = new BackOff(tryPauses);
     for (let tries = 0; ; tries++) {
       const subjects = subjectsOf((await this.#find()) ?? (await this.#recreate()));
-      if (this.captures(namespace)) return;
+      if (this.captures(subject)) return;
       if (tries === triesMax) break;
-      const others = subjects.filter((each) => !covers(namespace, each));
-      await this.#manager?.streams.update(name, { subjects: [...others, namespace] });
+      const others = subjects.filter((each) => !covers(subject, each));
+      await this.#manager?.streams.update(name, { subjects: [...others, subject] });
       await pause(backOff);
     }
     throw new TransportError(
-      `the stream ${name} does not capture ${namespace} yet: other programs update it at the same time`,
-      { details: { stream: name, subject: namespace } },
+      `the stream ${name} does not capture ${subject} yet: other programs update it at the same time`,
+      { details: { stream: name, subject } },
     );
   }
 

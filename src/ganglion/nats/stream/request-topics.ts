@@ -1,6 +1,6 @@
 /**
  * The topics to which a program subscribes only for `answer` or `ask`. The stream is not widened for
- * them, because it would then ack the requests of all NATS services in their namespace. Their ordinary
+ * them, because it would then ack their requests. Their ordinary
  * messages come over core NATS until a publisher widens the stream, and then from their consumer.
  */
 import { isServerError } from "../server-errors.ts";
@@ -14,7 +14,7 @@ export interface RequestTopicsParts {
   readonly provisioner: StreamProvisioner;
   /** See `Junction.reactantCount`. */
   readonly reactantCount: (topic: string) => number;
-  /** Starts a consumer again, now with its namespace in the stream. */
+  /** Starts a consumer again, now with its subject in the stream. */
   readonly restart: (consumer: StreamConsumer) => void;
 }
 
@@ -63,7 +63,7 @@ export class RequestTopics {
     } catch (cause) {
       if (!isServerError(cause, filterNotCaptured)) throw cause;
       // nats-server 2.9 has no consumer without its subject. A service would then miss confirmed messages.
-      await provisioner.ensureCaptured(subject, "subject");
+      await provisioner.ensureCaptured(subject);
       return false;
     }
     if (consumer.isEnding) return true;
