@@ -200,6 +200,8 @@ const releaseStages = [
     "nats-cluster": "no confirmed setting or job is missing after a leader's crash and a deploy",
     "client-jobs":
       "each confirmed job of 100 clients is stored once and booked, while replicas and the quorum fail",
+    brokers:
+      "a plant with restricted logins works on HiveMQ, and both brokers conform with logins and far away",
     "mqtt-bursts": "retained messages arrive from a default mosquitto, or an incident says why not",
     browsers: "pages work in Firefox, with React, Vue and Svelte, and in throttled tabs",
     spreadsheets: "LibreOffice reads exports as they are meant, and finds no formula in them",

@@ -17,21 +17,22 @@ export class MosquittoWorld implements GanglionWorld {
   readonly #nodes: MqttGanglion[] = [];
   readonly #present = new Set<MqttGanglion>();
 
-  private constructor(capabilities: Capabilities, qos: 0 | 1, relays: readonly Relay[]) {
+  private constructor(capabilities: Capabilities, options: MqttOptions, relays: readonly Relay[]) {
     this.capabilities = capabilities;
-    this.#options = { prefix: `world${worldCount++}`, qos, retryMinMs: 10, retryMaxMs: 100 };
+    this.#options = { prefix: `world${worldCount++}`, ...options, retryMinMs: 10, retryMaxMs: 100 };
     this.#relays = relays;
   }
 
   /** Opens the relays before a case begins, so that the case does not seem to leave them open. */
   static async open(
-    { port }: Mosquitto,
+    { port }: Pick<Mosquitto, "port">,
     capabilities: Capabilities,
     qos: 0 | 1,
+    { delayMs = 0, ...options }: MqttOptions & { readonly delayMs?: number } = {},
   ): Promise<MosquittoWorld> {
     const relays = await Promise.all(Array.from({ length: peersMax }, () => Relay.open()));
-    for (const relay of relays) relay.target = { host: "127.0.0.1", port };
-    return new MosquittoWorld(capabilities, qos, relays);
+    for (const relay of relays) Object.assign(relay, { target: { host: "127.0.0.1", port }, delayMs });
+    return new MosquittoWorld(capabilities, { qos, ...options }, relays);
   }
 
   async peer(options: GanglionOptions = {}): Promise<MqttGanglion> {

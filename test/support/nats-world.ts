@@ -34,10 +34,16 @@ export class NatsWorld implements GanglionWorld {
   readonly #stream: Promise<StreamView> | undefined;
   readonly #relays: Promise<Relay>[];
 
-  constructor(server: NatsServer, capabilities: Capabilities, stream?: WorldStream) {
+  constructor(
+    server: NatsServer,
+    capabilities: Capabilities,
+    stream?: WorldStream,
+    { delayMs = 0, ...options }: NatsOptions & { readonly delayMs?: number } = {},
+  ) {
     this.capabilities = capabilities;
     const name = `world${worldCount++}`;
     this.#options = {
+      ...options,
       prefix: name,
       retryMinMs: 10,
       retryMaxMs: 100,
@@ -53,6 +59,7 @@ export class NatsWorld implements GanglionWorld {
     this.#relays = Array.from({ length: peersMax }, async () => {
       const relay = await Relay.open();
       relay.target = { host: "127.0.0.1", port: server.port };
+      relay.delayMs = delayMs;
       return relay;
     });
   }

@@ -38,11 +38,13 @@ type IsSelected = (...prefixes: readonly string[]) => boolean;
 
 /** Programs for single files, by the prefix of the file. If one is missing, its file fails or skips. */
 const tools: Readonly<Record<string, () => Promise<unknown>>> = {
+  "brokers/": setUpPythonClient,
   "hosts/": () => Promise.all([setUpNamespaces(), setUpPythonClient()]),
   "mcap/": setUpMcap,
   "mqtt/requests.": setUpPaho,
   "mqtt/routes.": setUpMicroPython,
   "nats/copied-request-headers.": () => Promise.all([setUpNatsPy(), setUpPaho()]),
+  "nats/plant.": setUpPythonClient,
   "outages/": setUpNamespaces,
   "outages/brewery.": setUpPythonClient,
   "quickstart/changed-type.": setUpNamespaces,
@@ -83,13 +85,13 @@ async function installServices(project: TestProject, isSelected: IsSelected): Pr
     console.log(`nats-server ${version}: ${file}`);
     project.provide("systemNatsServer", file);
   }
-  if (isSelected("nats", "workers/", "package/service.")) {
+  if (isSelected("nats", "brokers/", "workers/", "package/service.")) {
     const setUp = process.env["TEST_NATS"] === "system" ? setUpNatsServer : setUpCurrentNatsServer;
     const { file, version } = await setUp();
     console.log(`nats-server ${version}: ${file}`);
     project.provide("natsServer", file);
   }
-  if (isSelected("mqtt", "outages/", "quickstart/", "browsers/scene.", "package/service.")) {
+  if (isSelected("mqtt", "brokers/", "outages/", "quickstart/", "browsers/scene.", "package/service.")) {
     const { file, version } = await setUpMosquitto();
     console.log(`mosquitto ${version}: ${file}`);
   }
