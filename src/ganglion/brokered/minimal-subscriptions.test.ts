@@ -109,3 +109,15 @@ describe("Coverage", () => {
     );
   });
 });
+
+test("a refused pattern covers neither earlier nor later topics", () => {
+  const { coverage, open } = makeCoverage();
+  coverage.want("a.>");
+  coverage.want("a.early");
+  coverage.denied("a.>");
+  coverage.want("a.late");
+  expect([...open]).toEqual(["a.>", "a.early", "a.late"]);
+  coverage.want("a.*");
+  expect([...open]).toEqual(["a.>", "a.*"]);
+  expect(coverage.firstFor("a.late")).toBe("a.*");
+});

@@ -20,10 +20,12 @@ test("all other parts work without the broker, and health tells", async () => {
   const Note = new Neuron("Note", namespace, jsonCodec(), { keep: true });
   await panel.transmit(Note, 0);
   const worksWithout = async (problem: string) => {
-    await expect.poll(problems).toEqual([problem]);
+    await expect.poll(problems).toEqual([expect.stringMatching(`^${problem}: .*ECONNREFUSED`)]);
     await brewery.seenBy(served);
     await expect.poll(() => state.entry()).toMatchObject({ value: 7, isStale: false });
-    expect((await served.call("status", {})).troubles).toEqual([`${broker.url}: ${problem}`]);
+    expect((await served.call("status", {})).troubles).toEqual([
+      expect.stringContaining(`${broker.url}: ${problem}`),
+    ]);
     expect(await served.json(`/state/${level.name}`)).toMatchObject({
       entries: [{ value: 7, isStale: false }],
     });

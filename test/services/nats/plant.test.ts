@@ -30,7 +30,9 @@ function makeSecrets() {
 
 test("on NATS", async () => {
   const { path, replace, queryOf } = makeSecrets();
-  const configurationWith = (password: string) => `${natsAuthorizationOf(plantUsers, () => password)}
+  const configurationWith = (
+    password: string,
+  ) => `${natsAuthorizationOf(plantUsers, () => password)}
     tls { cert_file: "${path("addressed.pem")}", key_file: "${path("addressed.key")}", ca_file: "${path("ca")}", verify: true, timeout: 30 }`;
   const server = await startServer({ configuration: configurationWith(replace()) });
   await runPlant({
@@ -65,7 +67,9 @@ test("on mosquitto", async () => {
 
 test("on an MQTT broker that refuses filters, and disconnects at a denied message", async () => {
   const broker = await startMosquitto();
-  const front = await StrictFront.open(broker.port, (user) => permissionsOf("MQTT", plantUsers[user]));
+  const front = await StrictFront.open(broker.port, (user) =>
+    permissionsOf("MQTT", plantUsers[user]),
+  );
   onTestFinished(() => front[Symbol.dispose]());
   await runPlant({ urlOf: (user) => `${front.url}?user=${user}`, restart: () => broker.restart() });
 });

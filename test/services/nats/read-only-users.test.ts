@@ -133,11 +133,12 @@ describe.each(Object.entries(brokers))("on %s", (name, startBroker) => {
     const [chiller, display] = [await join(url, "plant"), await join(url, "display")];
     // The reader's own messages take the subjects that its login permits.
     const medium = name === "MQTT" ? MqttConnection : NatsLink;
-    const method = name === "MQTT" ? "publish" : "publishUncounted";
-    const publish = medium.prototype[method];
-    vi.spyOn(medium.prototype, method).mockImplementation(function (subject, ...rest) {
-      return publish.call(this, subject.replace(/\$values./, ""), ...rest);
-    });
+    for (const method of name === "MQTT" ? ["publish", "publishConfirmed"] : ["publishUncounted"]) {
+      const publish = medium.prototype[method];
+      vi.spyOn(medium.prototype, method).mockImplementation(function (subject, ...rest) {
+        return publish.call(this, subject.replace(/\$values./, ""), ...rest);
+      });
+    }
     vi.spyOn(BrokeredControl.prototype, "messageRefused").mockImplementation(() => {});
     await display.plexus.transmit(SetPoint, { tank: "A", celsius: 99 });
     const state = chiller.plexus.state(SetPoint);

@@ -46,16 +46,19 @@ const brokers = {
 };
 
 describe.each(Object.entries(brokers))("on %s", (_, start) => {
-  test.each(["before", "after"])("a pattern that is refused %s a type hides none of it", async (order) => {
-    const urls = await start({ reads: [Alarm.name] });
-    const [owner, guest, seen] = [await join(urls.owner), await join(urls.guest), []];
-    const all = () => guest.plexus.reactRaw(">", () => {}).ready.catch(({ message }) => message);
-    const refusal = order === "before" ? all() : undefined;
-    await guest.plexus.react(Alarm, (count) => void seen.push(count)).ready;
-    expect(await (refusal ?? all())).toContain("does not let this client subscribe");
-    for (const count of [1, 2, 3]) await owner.plexus.transmit(Alarm, count);
-    await expect.poll(() => seen).toEqual([1, 2, 3]);
-  });
+  test.each(["before", "after"])(
+    "a pattern that is refused %s a type hides none of it",
+    async (order) => {
+      const urls = await start({ reads: [Alarm.name] });
+      const [owner, guest, seen] = [await join(urls.owner), await join(urls.guest), []];
+      const all = () => guest.plexus.reactRaw(">", () => {}).ready.catch(({ message }) => message);
+      const refusal = order === "before" ? all() : undefined;
+      await guest.plexus.react(Alarm, (count) => void seen.push(count)).ready;
+      expect(await (refusal ?? all())).toContain("does not let this client subscribe");
+      for (const count of [1, 2, 3]) await owner.plexus.transmit(Alarm, count);
+      await expect.poll(() => seen).toEqual([1, 2, 3]);
+    },
+  );
 
   test("a pattern asks only for the relevant topics", async () => {
     const urls = await start({ reads: ["dev.plant.*.*"] });

@@ -19,7 +19,7 @@ function start(): Promise<NatsServer> {
   return startServer({ jetstream: true });
 }
 
-test("a missing stream is created with limits, and takes every namespace in use", async () => {
+test("a missing stream is created with limits, and captures every topic in use", async () => {
   const server = await start();
   const { ganglion } = await join(server);
   await ganglion.transmit(countNeuron, 1);
@@ -28,7 +28,7 @@ test("a missing stream is created with limits, and takes every namespace in use"
   const { streams } = await manage(server.address);
   const { config, state } = await streams.info(name);
   expect(config).toMatchObject({
-    subjects: ["dead-letter.BREWERY.>", "dev.plexo.suite.>", "dev.other.>"],
+    subjects: ["dead-letter.BREWERY.>", countNeuron.name, "dev.other.Note.json"],
     storage: "file",
     max_bytes: 2 ** 30,
     max_age: 7 * 24 * 3_600 * 1e9,

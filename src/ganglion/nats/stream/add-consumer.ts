@@ -16,20 +16,23 @@ import { ownDescription } from "./validation.ts";
 
 /** Enough for 1,000 programs with 1,000 types each. To the server, -1 means its default. */
 const consumersMax = 1_000_000;
+/** An update of the stream's subjects can overwrite the raised limit. */
+const triesMax = 5;
 
 export async function addConsumer(
   manager: JetStreamManager,
   stream: string,
   config: Partial<ConsumerConfig>,
 ): Promise<ConsumerInfo> {
-  try {
-    return await manager.consumers.add(stream, config);
-  } catch (cause) {
-    if (!isServerError(cause, consumerLimitReached)) throw cause;
-    // The server refuses if the limit is the account's, or if this user may not change streams.
-    const isRaised = await raiseLimit(manager, stream).catch(() => false);
-    if (!isRaised) throw cause;
-    return await manager.consumers.add(stream, config);
+  for (let tries = 1; ; tries++) {
+    try {
+      return await manager.consumers.add(stream, config);
+    } catch (cause) {
+      if (!isServerError(cause, consumerLimitReached) || tries === triesMax) throw cause;
+      // The server refuses if the limit is the account's, or if this user may not change streams.
+      const isRaised = await raiseLimit(manager, stream).catch(() => false);
+      if (!isRaised) throw cause;
+    }
   }
 }
 
