@@ -31,7 +31,8 @@ export class MosquittoWorld implements GanglionWorld {
     { delayMs = 0, ...options }: MqttOptions & { readonly delayMs?: number } = {},
   ): Promise<MosquittoWorld> {
     const relays = await Promise.all(Array.from({ length: peersMax }, () => Relay.open()));
-    for (const relay of relays) Object.assign(relay, { target: { host: "127.0.0.1", port }, delayMs });
+    for (const relay of relays)
+      Object.assign(relay, { target: { host: "127.0.0.1", port }, delayMs });
     return new MosquittoWorld(capabilities, { qos, ...options }, relays);
   }
 

@@ -12,6 +12,7 @@ export class BridgedSubjects {
   readonly #receive: (subject: string, frame: Uint8Array) => void;
   /** A subject stays when its topic's last reader leaves, because the bridge may still route for it. */
   readonly #patterns = new Set<TopicPattern>([ownTopics]);
+  readonly #sent = new Set<string>();
   #subscriptions: MinimalSubscriptions<() => void> | undefined;
 
   constructor(medium: ControlMedium, receive: (subject: string, frame: Uint8Array) => void) {
@@ -24,9 +25,15 @@ export class BridgedSubjects {
     if (target !== ">") this.#add(target.endsWith(">") ? target : `${target}.>`);
   }
 
-  /** The bridge sends a topic to the broker, and may have no permission to read it. */
-  sends(topic: string): void {
+  /**
+   * The bridge sends a topic to the broker, and may have no permission to read it.
+   * @returns True if it has subscribed just now.
+   */
+  sends(topic: string): boolean {
+    if (this.#sent.has(topic) || this.#patterns.size === patternsMax) return false;
+    this.#sent.add(topic);
     this.#add(`${topic}.*`);
+    return this.#subscriptions !== undefined;
   }
 
   #add(pattern: TopicPattern): void {

@@ -28,7 +28,12 @@ const capabilities: Capabilities = {
 
 /** The suite's topics have up to six parts, and each case has its own prefix. */
 const topics = [1, 2, 3, 4, 5, 6].map((count) => Array(count).fill("*").join("."));
-const rolesFor = (all: string[]) => ({ sends: all, reads: all, asks: [[all[0], all[0]]], answers: [[all[0], all[0]]] });
+const rolesFor = (all: string[]) => ({
+  sends: all,
+  reads: all,
+  asks: [[all[0], all[0]]],
+  answers: [[all[0], all[0]]],
+});
 
 const forNats = permissionsOf("NATS", rolesFor(topics.map((topic) => `*.${topic}`)));
 const users = [{ user: "plant" }, { user: "guest", permissions: forNats }];
@@ -56,13 +61,11 @@ testGanglia([
     makeWorld: (given) => MosquittoWorld.open(front, given, 0, { user: "guest" }),
   },
 ]);
-testGanglia(
-  [
-    { name: "NATS far away", capabilities, makeWorld: natsWorld({ user: "plant", delayMs: 80 }) },
-    {
-      name: "MQTT far away",
-      capabilities,
-      makeWorld: (given) => MosquittoWorld.open(broker, given, 0, { delayMs: 80 }),
-    },
-  ],
-);
+testGanglia([
+  { name: "NATS far away", capabilities, makeWorld: natsWorld({ user: "plant", delayMs: 80 }) },
+  {
+    name: "MQTT far away",
+    capabilities,
+    makeWorld: (given) => MosquittoWorld.open(broker, given, 0, { delayMs: 80 }),
+  },
+]);

@@ -54,7 +54,10 @@ async function startHiveMq(users: Record<string, Permissions>) {
 }
 
 test("the plant works with the manual's permissions", async () => {
-  const users = Object.entries(plantUsers).map(([user, roles]) => [user, permissionsOf("MQTT", roles)]);
+  const users = Object.entries(plantUsers).map(([user, roles]) => [
+    user,
+    permissionsOf("MQTT", roles),
+  ]);
   await runPlant(await startHiveMq(Object.fromEntries(users)));
 });
 
@@ -65,7 +68,9 @@ test("a login that may only subscribe gets its messages", async () => {
   });
   const Alarm = new Neuron("Alarm", "dev.plant", jsonCodec());
   const [incidents, seen] = [[], []];
-  const [display, sensor] = await Promise.all(["display", "sensor"].map((user) => Plexus.open(urlOf(user))));
+  const [display, sensor] = await Promise.all(
+    ["display", "sensor"].map((user) => Plexus.open(urlOf(user))),
+  );
   for (const plexus of [display, sensor]) {
     plexus.on("incident", ({ message }) => incidents.push(message));
     onTestFinished(() => plexus.close());

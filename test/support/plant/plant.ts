@@ -129,7 +129,8 @@ export async function runPlant(broker: PlantBroker): Promise<void> {
   };
 
   await check();
-  expect([problems, sensor.log()]).toEqual([[], expect.not.stringContaining("does not let")]);
+  expect([problems, sensor.log()]).toEqual([[], ""]);
+  expect(String(serve.command.stderr)).not.toContain("publish");
   await Promise.all([controller.plexus.close(), display.plexus.close()]);
   await send();
   [controller, display] = await Promise.all([start.controller(), start.display()]);
@@ -143,9 +144,14 @@ export async function runPlant(broker: PlantBroker): Promise<void> {
   await check();
 
   const logged = () => {
-    execFileSync(process.execPath, [main, "export", path("log.mcap"), Temperature.name, "-o", path("out.csv"), "--force"], { stdio: "ignore" });
+    execFileSync(
+      process.execPath,
+      [main, "export", path("log.mcap"), Temperature.name, "-o", path("out.csv"), "--force"],
+      { stdio: "ignore" },
+    );
     const rows = readFileSync(path("out.csv"), "utf8").trim().split("\r\n").slice(1);
-    return rows.map((row) => Number(row.split(",").at(-1))).sort((one, other) => one - other);
+    const readings = rows.filter((row) => !row.includes("stale: "));
+    return readings.map((row) => Number(row.split(",").at(-1))).sort((one, other) => one - other);
   };
   const sent = () => Array.from({ length: count }, (_, index) => index + 1);
   // The sensor's history ends with it, so the log must catch up first.

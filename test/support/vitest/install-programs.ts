@@ -91,7 +91,9 @@ async function installServices(project: TestProject, isSelected: IsSelected): Pr
     console.log(`nats-server ${version}: ${file}`);
     project.provide("natsServer", file);
   }
-  if (isSelected("mqtt", "brokers/", "outages/", "quickstart/", "browsers/scene.", "package/service.")) {
+  if (
+    isSelected("mqtt", "brokers/", "outages/", "quickstart/", "browsers/scene.", "package/service.")
+  ) {
     const { file, version } = await setUpMosquitto();
     console.log(`mosquitto ${version}: ${file}`);
   }
