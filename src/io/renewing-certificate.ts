@@ -1,5 +1,4 @@
 /** Lets a TLS server present a renewed certificate without a restart. */
-import process from "node:process";
 import type { Server } from "node:tls";
 import { because } from "../util/text/failure-reason.ts";
 import { readCertificateFile } from "./credentials-file.ts";

@@ -11,7 +11,7 @@ import { makeFolder } from "../../support/console/running-serve.ts";
 import { endWithUs } from "../../support/end-with-us.ts";
 import { freePort } from "../../support/free-port.ts";
 import { type Permissions, permissionsOf } from "../../support/permissions.ts";
-import { plantUsers, runPlant } from "../../support/plant/plant.ts";
+import { expectPlantWorks, plantUsers } from "../../support/plant/plant.ts";
 
 const here = "test/release/brokers";
 
@@ -58,7 +58,7 @@ test("the plant works with the manual's permissions", async () => {
     user,
     permissionsOf("MQTT", roles),
   ]);
-  await runPlant(await startHiveMq(Object.fromEntries(users)));
+  await expectPlantWorks(await startHiveMq(Object.fromEntries(users)));
 });
 
 test("a login that may only subscribe gets its messages", async () => {

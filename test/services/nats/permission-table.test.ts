@@ -52,7 +52,7 @@ describe.each(Object.entries(brokers))("on %s", (_, start) => {
   test.each([
     ["single topics", [Alarm.name, Level.name]],
     ["a namespace", ["dev.brewery.*.*"]],
-  ])("messages, state and requests work with the rows for %s", async (_, topics) => {
+  ])("messages, state and requests work with the rows for %s", async (_name, topics) => {
     const [{ url, server }, incidents, alarms] = [await start(topics), [], []];
     const programs = [];
     for (const user of ["sensor", "display", "shop", "cellar", "cellar"])

@@ -3,7 +3,7 @@ import { copyFileSync, writeFileSync } from "node:fs";
 import { onTestFinished, test } from "vitest";
 import { makeFolder } from "../../support/console/running-serve.ts";
 import { mosquittoAclOf, natsAuthorizationOf, permissionsOf } from "../../support/permissions.ts";
-import { plantUsers, runPlant } from "../../support/plant/plant.ts";
+import { expectPlantWorks, plantUsers } from "../../support/plant/plant.ts";
 import { StrictFront } from "../../support/strict-front.ts";
 import { startMosquitto } from "../mqtt/broker.ts";
 import { makeCertificates } from "./certificates.ts";
@@ -35,7 +35,7 @@ test("on NATS", async () => {
   ) => `${natsAuthorizationOf(plantUsers, () => password)}
     tls { cert_file: "${path("addressed.pem")}", key_file: "${path("addressed.key")}", ca_file: "${path("ca")}", verify: true, timeout: 30 }`;
   const server = await startServer({ configuration: configurationWith(replace()) });
-  await runPlant({
+  await expectPlantWorks({
     urlOf: (user) => `nats://${server.address}?${queryOf(user)}`,
     async restart() {
       await server.stop();
@@ -55,7 +55,7 @@ test("on mosquitto", async () => {
     acl: mosquittoAclOf(plantUsers),
     configuration: `cafile ${path("ca")}\ncertfile ${path("addressed.pem")}\nkeyfile ${path("addressed.key")}\nrequire_certificate true`,
   });
-  await runPlant({
+  await expectPlantWorks({
     urlOf: (user) => `mqtts://127.0.0.1:${broker.port}?${queryOf(user)}`,
     async restart() {
       await broker.stop();
@@ -71,5 +71,8 @@ test("on an MQTT broker that refuses filters, and disconnects at a denied messag
     permissionsOf("MQTT", plantUsers[user]),
   );
   onTestFinished(() => front[Symbol.dispose]());
-  await runPlant({ urlOf: (user) => `${front.url}?user=${user}`, restart: () => broker.restart() });
+  await expectPlantWorks({
+    urlOf: (user) => `${front.url}?user=${user}`,
+    restart: () => broker.restart(),
+  });
 });

@@ -223,7 +223,7 @@ describe("with all control subjects, on NATS", () => {
     const { plexus, incidents } = await join(`nats://${server.address}`, "guest");
     await plexus.transmit(SetPoint, { tank: "A", celsius: 12 });
     await until("both are reported", () => incidents.length === 2);
-    expect(incidents.map(({ message }) => message.split(",")[0]).sort()).toEqual([
+    expect(incidents.map(({ message }) => String(message).split(",")[0]).sort()).toEqual([
       `the NATS server does not let this client publish to $plexo.${SetPoint.name}.$values.*`,
       `the NATS server does not let this client subscribe to $plexo.${SetPoint.name}.*`,
     ]);

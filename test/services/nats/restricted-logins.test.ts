@@ -65,7 +65,7 @@ describe.each(Object.entries(brokers))("on %s", (_, start) => {
     const ganglion = await openGanglion(urls.guest, { relevant: ["dev.plant.*.*"] });
     const [owner, guest, seen] = [await join(urls.owner), await join(), []];
     guest.plexus.infuse(ganglion);
-    await guest.plexus.reactRaw(">", (_, { topic }) => void seen.push(topic)).ready;
+    await guest.plexus.reactRaw(">", (_bytes, { topic }) => void seen.push(topic)).ready;
     await owner.plexus.transmit(Alarm, 1);
     await expect.poll(() => seen).toEqual([Alarm.name]);
     expect(guest.incidents).toEqual([]);

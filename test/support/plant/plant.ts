@@ -5,7 +5,7 @@ import { chmodSync, readFileSync, symlinkSync } from "node:fs";
 import { delimiter, dirname, resolve } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
-import { Neuron, Plexus, Question } from "plexo";
+import { type Codec, Neuron, type NeuronOptions, Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished } from "vitest";
 import * as z from "zod";
@@ -14,7 +14,8 @@ import type { Roles } from "../permissions.ts";
 import { pythonClientEnv, setUpPythonClient } from "../set-up/python-client.ts";
 
 const reading = jsonCodec(z.object({ tank: z.string(), celsius: z.number() }));
-const typeOf = (name, codec, options?) => new Neuron(name, "dev.plant", codec, options);
+const typeOf = <T>(name: string, codec: Codec<T>, options?: NeuronOptions<T>) =>
+  new Neuron(name, "dev.plant", codec, options);
 const Temperature = typeOf("Temperature", reading, { keep: "tank", historyMs: 600_000 });
 const SetPoint = typeOf("SetPoint", reading, { keep: "tank", durable: true });
 const Alarm = typeOf("Alarm", jsonCodec(z.string()));
@@ -59,19 +60,19 @@ async function startSensor(url: string) {
   return {
     async run(line: string): Promise<string> {
       child.stdin.write(`${line}\n`);
-      const { done, value } = await lines.next();
-      if (done) throw new Error(`the sensor has ended: ${log}`);
-      return value;
+      const next = await lines.next();
+      if (next.done) throw new Error(`the sensor has ended: ${log}`);
+      return next.value;
     },
     async stop(): Promise<void> {
       child.stdin.end();
-      expect((await closed)[0], log).toBe(0);
+      expect([(await closed)[0], log]).toEqual([0, expect.any(String)]);
     },
     log: () => log,
   };
 }
 
-export async function runPlant(broker: PlantBroker): Promise<void> {
+export async function expectPlantWorks(broker: PlantBroker): Promise<void> {
   const path = makeFolder();
   const problems: string[] = [];
   const open = async (user: string) => {

@@ -51,6 +51,12 @@ export class KeptProgram extends LineProgram<Line> {
     return this.until(`to get ${value}`, () => this.values.includes(value));
   }
 
+  reported(text: string): Promise<void> {
+    return this.until(`to report ${text}`, () =>
+      this.incidents.some((each) => each.includes(text)),
+    );
+  }
+
   /** Resolves when it knows exactly these kept values. */
   knows(values: readonly string[]): Promise<void> {
     const wanted = [...values].sort();

@@ -1,5 +1,4 @@
 /** Messages and kept values between the current code and the previous release, in both directions. */
-import { until } from "../../../../src/testing/until.ts";
 import { checkSame } from "../check-same.ts";
 import type { Playable } from "../playable.ts";
 import {
@@ -48,9 +47,7 @@ async function playUnprotected(
   publisher.do({ foo: "a 1" });
   const subscriber = await start("the subscriber", subscribes);
   subscriber.do({ follow: true });
-  const { incidents } = publishes === "ours" ? publisher : subscriber;
-  const isReported = () => incidents.some((each) => each.includes("protectedState"));
-  await until("the previous release is reported", isReported);
+  await (publishes === "ours" ? publisher : subscriber).reported("protectedState");
 }
 
 async function play(testbed: Testbed, publishes: Version, subscribes: Version): Promise<void> {
