@@ -41,8 +41,8 @@ export interface LocalSender {
   keepStored<T>(neuron: Neuron<T>, value: T, replay: Replay): void;
   withdraw(neuron: Neuron, key?: string): boolean;
   markStale(neuron: Neuron, key?: string): boolean;
-  /** A broker has denied one message of the topic for lack of permission. */
-  publishDenied(topic: string): void;
+  /** A broker has denied one message of the topic, or its heartbeats and snapshots, for lack of permission. */
+  publishDenied(topic: string, what: "message" | "values"): void;
   /** Subscribes to the messages of this program and of all its transports. */
   react<T>(neuron: Neuron<T>, reactant: (value: T) => unknown): Subscription;
   state<T>(neuron: Neuron<T>): State<T>;

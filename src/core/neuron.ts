@@ -44,7 +44,7 @@ export type KeyField<T> = unknown extends T
   ? string
   : [T] extends [object]
     ? Extract<
-        { [Name in keyof T]-?: T[Name] extends string | number ? Name : never }[keyof T],
+        { [Name in keyof T]-?: T[Name] extends string | number | bigint ? Name : never }[keyof T],
         string
       >
     : never;
@@ -329,7 +329,8 @@ export const keepAdvice =
 /** @throws {UsageError} */
 export function keyInField(value: unknown, field: string, topic: string): string {
   const key = (value as Record<string, unknown> | null | undefined)?.[field];
-  if (typeof key === "string" || typeof key === "number") return `${key}`;
+  if (typeof key === "string" || typeof key === "number" || typeof key === "bigint")
+    return `${key}`;
   throw wrongArgument(`the key field ${field} of a value of ${topic}`, key, "a string or a number");
 }
 

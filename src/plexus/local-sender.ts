@@ -62,8 +62,8 @@ export function localSenderOf(
     },
     withdraw: (neuron, key) => plexus.withdraw(neuron, key),
     markStale: (neuron, key) => plexus.markStale(neuron, key),
-    publishDenied(topic) {
-      if (host.findSynapse(topic)?.kept) plexus.internals.cache().denied(topic);
+    publishDenied(topic, what) {
+      if (host.findSynapse(topic)?.kept) plexus.internals.cache().denied(topic, what);
     },
     react<T>(neuron: Neuron<T>, reactant: (value: T) => unknown) {
       // A program that only watches, such as `plexo echo`, must not command a device a second time.

@@ -14,6 +14,8 @@ from plexo_connect import connect
 PAGE = (ROOT / "docs/python.md").read_text(encoding="utf-8")
 # test/services/shared-types runs that section, which needs the generators.
 PAGE = re.sub(r"\n## Shared types\n.*?(?=\n## )", "", PAGE, flags=re.DOTALL)
+# test/services/python-formats runs that section, which needs protoc.
+PAGE = re.sub(r"\n## Other formats\n.*?(?=\n## )", "", PAGE, flags=re.DOTALL)
 MODULE, *PROGRAMS = re.findall(r"```python\n(.*?)```", PAGE, re.DOTALL)
 THERMOSTAT = PROGRAMS.pop(2)
 # test_jobs.py runs it, because it needs a stream.

@@ -1,7 +1,7 @@
 /** Reads a JSON file of shared types, and gives what a module of these types would export. */
 import { readFile } from "node:fs/promises";
 import type { StandardSchemaV1 } from "@standard-schema/spec";
-import { type Codec, Namespace, Neuron, Question } from "plexo";
+import { bytesCodec, type Codec, Namespace, Neuron, Question, stringCodec } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { type SharedType, sharedTypesMember } from "../../codec/json-schema/shared-types.ts";
 import { memberOf } from "../../codec/json-schema/subschema.ts";
@@ -15,11 +15,13 @@ export async function readTypes(path: string): Promise<object> {
   const types = memberOf(file, sharedTypesMember);
   if (!Array.isArray(types) || !types.every(isSharedType)) {
     throw new Error(
-      `it needs a list ${sharedTypesMember} with a JSON topic and a schema for each type, ` +
+      `it needs a list ${sharedTypesMember} with a topic for each type, and a schema for JSON, ` +
         "as write_types of plexo_connect writes it",
     );
   }
-  const pairs = types.map((type) => ({ type, neuron: neuronOf(type) }));
+  const pairs = await Promise.all(
+    types.map(async (type) => ({ type, neuron: await neuronOf(type) })),
+  );
   const neurons = new Map(pairs.map(({ neuron }) => [neuron.name, neuron]));
   const questions = pairs.flatMap(({ type: { replyTopic, key }, neuron }) => {
     if (replyTopic === undefined) return [];
@@ -34,19 +36,40 @@ export async function readTypes(path: string): Promise<object> {
 /** `Neuron` and `Question` check the options. */
 function isSharedType(entry: unknown): entry is SharedType {
   const { topic, schema } = isObject(entry) ? entry : {};
-  return typeof topic === "string" && /.\..+\.json$/.test(topic) && isObject(schema);
+  if (typeof topic !== "string" || !/.\..+\../.test(topic)) return false;
+  return schema === undefined ? !topic.endsWith(".json") : isObject(schema);
 }
 
-function neuronOf({ topic, schema, keep, staleAfterMs, isDurable, mismatch }: SharedType): Neuron {
+async function neuronOf(type: SharedType): Promise<Neuron> {
+  const { topic, keep, staleAfterMs, isDurable, mismatch } = type;
   if (keep === "*") throw new Error(`a function computes the keys of ${topic}; give its module`);
   const parts = topic.split(".");
   const namespace = new Namespace(parts.slice(0, -2).join("."));
   const options = { keep, staleAfterMs, durable: isDurable, mismatch };
-  return new Neuron(parts.at(-2) ?? "", namespace, codecOf(schema), options);
+  return new Neuron(
+    parts.at(-2) ?? "",
+    namespace,
+    await codecOf(parts.at(-1) ?? "", type),
+    options,
+  );
+}
+
+/** @throws {UsageError} (rejects) if the format's library is missing, or the descriptors are malformed. */
+async function codecOf(name: string, type: SharedType): Promise<Codec<unknown>> {
+  const { schema, typeName, descriptorSet } = type;
+  if (typeName !== undefined && descriptorSet !== undefined) {
+    const { messageSchema, protobufCodec } = await import("plexo/protobuf");
+    return protobufCodec(messageSchema({ typeName, descriptorSet }));
+  }
+  const validator = validatorOf(schema ?? {});
+  if (name === "json") return jsonCodec(validator);
+  if (name === "msgpack") return (await import("plexo/msgpack")).msgpackCodec(validator);
+  if (name === "cbor") return (await import("plexo/cbor")).cborCodec(validator);
+  return name === stringCodec.name ? stringCodec : { ...bytesCodec, name };
 }
 
 /** Unlike `jsonSchemaCodec`, it needs no optional package. */
-function codecOf(schema: object): Codec<unknown> {
+function validatorOf(schema: object): StandardSchemaV1 {
   const check = new JsonCheck(JSON.stringify(schema));
   const validate = (value: unknown): StandardSchemaV1.Result<unknown> => {
     const misfit = check.verdictOf(value, matchNow).misfits.find(({ isDoubt }) => !isDoubt);
@@ -55,5 +78,5 @@ function codecOf(schema: object): Codec<unknown> {
   };
   const jsonSchema = { input: (): object => schema };
   const standard = { version: 1, vendor: "plexo", validate, jsonSchema } as const;
-  return jsonCodec<StandardSchemaV1>({ "~standard": standard });
+  return { "~standard": standard };
 }

@@ -6,8 +6,11 @@ export const sharedTypesMember = "x-plexo-types";
 /** A neuron, or with `replyTopic` a question. The options are named as in the client protocol. */
 export interface SharedType {
   readonly topic: string;
-  /** The JSON Schema, as the type's owner announces it. */
-  readonly schema: object;
+  /** The JSON Schema, as the type's owner announces it. Only JSON, MessagePack and CBOR have one. */
+  readonly schema?: object;
+  /** For Protocol Buffers: the message, and its `FileDescriptorSet` in base64. */
+  readonly typeName?: string;
+  readonly descriptorSet?: string;
   /** The name of the type in `$defs`, which a generator gives to its model. */
   readonly model?: string;
   /** `*` if a function computes the keys. */

@@ -39,7 +39,7 @@ export function parseShared(text: string, parse: (text: string) => unknown = par
 export function sharedDecoderOf(topic: string): Decoder | undefined {
   const decoder = textDecoderOf(topic);
   if (decoder === undefined || codecNameOf(topic) !== "json") return decoder;
-  return { ...decoder, toValue: decodeJson };
+  return { ...decoder, decode: decodeJson, toValue: decodeJson };
 }
 
 /** Like `loadDecoder`, but its functions use the shared value. */

@@ -211,6 +211,6 @@ async function keyOptionOf({
   const field = keyReader ? keyReader.field : type.key;
   if (field === undefined) throw new Refusal("invalid", `${topic} is declared without key`, "keys");
   if (keyReader) return { field, of: (payload) => keyReader.keyOf(payload, undefined) };
-  const { toValue } = await loadSharedDecoder(topic, schema);
-  return { field, of: (payload) => keyIn(toValue(payload), field, topic) };
+  const { decode } = await loadSharedDecoder(topic, schema);
+  return { field, of: (payload) => keyIn(decode(payload), field, topic) };
 }

@@ -130,7 +130,7 @@ async function loadKeyReader(topic: string, source: KeySource): Promise<KeyReade
       // Another version of the type still has the field.
       if (field === undefined || decoder === undefined) throw cause;
     }
-    return decoder?.toValue(payload);
+    return decoder?.decode(payload);
   };
   const keyOf = (payload: Uint8Array, schemaId: string | undefined): string => {
     // Readers decode Avro by the writer's schema, which could move the key.

@@ -22,6 +22,8 @@ export interface Decoder {
   readonly toValue: (payload: Uint8Array) => unknown;
   /** Returns the parsed JSON of `toJson`, with bigints instead of rounded or quoted integers. */
   readonly toExactValue: (payload: Uint8Array) => unknown;
+  /** @internal Returns the value that a program's codec reads, and takes its key from. */
+  readonly decode: (payload: Uint8Array) => unknown;
 }
 
 /** Options of `loadDecoder`. */
@@ -75,6 +77,7 @@ export async function loadDecoderBy(
     toJson: (payload) => decoder.toJson(unpack(payload)),
     toValue: (payload) => decoder.toValue(unpack(payload)),
     toExactValue: (payload) => decoder.toExactValue(unpack(payload)),
+    decode: (payload) => decoder.decode(unpack(payload)),
   };
 }
 
@@ -92,10 +95,16 @@ function decoderOf(codecName: string, { toJson, decode }: Transcoder): Decoder {
   if (codecName !== "protobuf") {
     // For JSON, `toJson` would parse each message once more.
     const textOf = codecName === "json" ? jsonTextOf : toJson;
-    return { toJson, toValue: decode, toExactValue: (payload) => parseExactly(textOf(payload)) };
+    return {
+      toJson,
+      decode,
+      toValue: decode,
+      toExactValue: (payload) => parseExactly(textOf(payload)),
+    };
   }
   return {
     toJson,
+    decode,
     // A decoded message differs from its JSON, in enumerations, times and unions.
     toValue: (payload) => parseJson(toJson(payload)),
     toExactValue(payload) {

@@ -98,14 +98,18 @@ test.skipIf(!has["POSIX signals"])(
     const { mesh, incidents } = await open({ ...options, stallMs: 1_000 });
     await mesh.ready(Text, { receivers: 2 });
     child.kill("SIGSTOP");
-    const waitsMs: number[] = [];
+    const stoppedMs = performance.now();
+    let longest = { waitMs: 0, endMs: 0 };
     for (const each of numbers(3_000)) {
       const startMs = performance.now();
       await mesh.transmit(Text, each.padEnd(10_000));
-      waitsMs.push(performance.now() - startMs);
+      const endMs = performance.now();
+      if (endMs - startMs > longest.waitMs) longest = { waitMs: endMs - startMs, endMs };
     }
+    // The stall counts from the peer's last progress, which can precede the wait.
+    expect(longest.endMs - stoppedMs).toBeGreaterThan(900);
     // The heartbeat and `sendTimeoutMs` would end the wait after 10 s.
-    expect(Math.max(...waitsMs)).toSatisfy((ms: number) => ms > 900 && ms < 9_000);
+    expect(longest.waitMs).toBeLessThan(9_000);
     await until("the other has all", () => got.length === 3_000);
     expect(got).toEqual(numbers(3_000));
     expect(mesh.stats().dropped["queue-full"]).toBeGreaterThan(0);

@@ -128,6 +128,25 @@ describe.each(Object.entries(brokers))("on %s", (name, startBroker) => {
     expect(next.state(Durable).entry("A").value.celsius).toBe(99);
   });
 
+  test("a reader's stored value is stale also after its restart", async () => {
+    const [url, folder] = [await startBroker(), temporaryFolder()];
+    const Limit = new Neuron("SetPoint", SetPoint.namespace, SetPoint.codec, {
+      keep: "tank",
+      durable: true,
+    });
+    for (const isFirstRun of [true, false]) {
+      const plexus = new Plexus({
+        ganglia: [await openGanglion(url, { user: "display", password: "test" })],
+        store: fileStore(folder),
+      });
+      plexus.on("incident", () => {});
+      const state = plexus.state(Limit);
+      if (isFirstRun) await plexus.transmit(Limit, { tank: "A", celsius: 99 });
+      await expect.poll(() => state.entry("A")).toMatchObject({ isStale: true });
+      await plexus.close();
+    }
+  });
+
   test("a snapshot on a subject that a reader may publish is ignored, and reported", async () => {
     const url = await startBroker();
     const [chiller, display] = [await join(url, "plant"), await join(url, "display")];
@@ -223,7 +242,11 @@ describe("with all control subjects, on NATS", () => {
     const { plexus, incidents } = await join(`nats://${server.address}`, "guest");
     await plexus.transmit(SetPoint, { tank: "A", celsius: 12 });
     await until("both are reported", () => incidents.length === 2);
-    expect(incidents.map(({ message }) => String(message).split(",")[0]).sort()).toEqual([
+    expect(
+      incidents
+        .map(({ message }) => String(message).split(",")[0])
+        .sort((a, b) => String(a).localeCompare(b)),
+    ).toEqual([
       `the NATS server does not let this client publish to $plexo.${SetPoint.name}.$values.*`,
       `the NATS server does not let this client subscribe to $plexo.${SetPoint.name}.*`,
     ]);

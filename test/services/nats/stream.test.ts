@@ -448,3 +448,20 @@ test("a server without JetStream is reported", async () => {
   const { ganglion } = begin({ servers: [server.address], stream: { name } });
   await expect(ganglion.opened).rejects.toThrow(/stream BREWERY.*jetstream/i);
 });
+
+test("programs that start together all get their topics into the stream, each once", async () => {
+  const server = await start();
+  const programs = await Promise.all(numbers(8).map(() => join(server)));
+  const [bare, seen] = [await connectBare({ servers: server.address }), []];
+  onTestFinished(() => bare.close());
+  const topics = numbers(48).map((index) => `dev.site.Count${index}.json`);
+  const subscriptions = topics.map((each, index) =>
+    programs[index % 8].ganglion.reactRaw(each, () => void seen.push(each)),
+  );
+  await Promise.all(subscriptions.map(({ ready }) => ready));
+  for (const each of topics) await bare.request(each, "1");
+  await expect.poll(() => seen.toSorted()).toEqual(topics.toSorted());
+  const { streams, consumers } = await manage(server.address);
+  expect((await streams.info(name)).state.messages).toBe(48);
+  expect(await consumers.list(name).next()).toHaveLength(48);
+});

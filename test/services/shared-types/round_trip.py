@@ -19,7 +19,7 @@ def report(neuron, texts):
         "staleAfterMs": neuron.stale_after_ms,
         "schema": neuron.codec.schema_text,
         "plainSchema": neuron.model.model_json_schema(),
-        "payloads": [neuron.codec.encode(value) for value in values],
+        "payloads": [neuron.codec.encode(value).decode() for value in values],
         "keys": [neuron.key_of(value) for value in values],
     }
 
@@ -41,7 +41,7 @@ generated = {name: load_neuron("types.json", getattr(models, name)) for name in 
 result = {
     "handwritten": reports(handwritten),
     "generated": reports(generated),
-    "defaults": generated["Defaults"].codec.encode(models.Defaults()),
+    "defaults": generated["Defaults"].codec.encode(models.Defaults()).decode(),
     "requestKey": load_question("types.json", models.Code, models.Label).key,
 }
 print(json.dumps(result))

@@ -43,7 +43,7 @@ async def main():
     weather = load_neuron("types.json", models.Weather)
     echo = load_question("types.json", models.Asked, models.Echoed)
     forecast = load_question("types.json", models.Wanted, models.Echoed)
-    assert load_neuron("types.json", Nullable).codec.encode(Nullable()) == '{"value":null}'
+    assert load_neuron("types.json", Nullable).codec.encode(Nullable()) == b'{"value":null}'
     refusals = []
     async with connect(sys.argv[1]) as client:
         replies = (models.Echoed(**given) for given, _ in CASES)

@@ -8,7 +8,8 @@ import threading
 from concurrent.futures import Future
 from typing import Annotated
 
-from plexo_connect import Neuron, Question, Unit, connect_blocking
+from formats import FORMAT, failure_of, model_and_codec, reading_of, value_of
+from plexo_connect import AnswerError, Neuron, Question, Unit, connect_blocking
 from pydantic import BaseModel, Field, field_validator
 
 
@@ -32,8 +33,10 @@ class CheckedReading(BaseModel):
 types = {}
 
 
-def declare(name, namespace="dev.brewery", model=Reading, **options):
-    neuron = Neuron(name, namespace, model, **options)
+def declare(name, namespace="dev.brewery", model=Reading, form=FORMAT, layout="reading", **options):
+    is_keyless = form in ("bytes", "text")
+    model, codec = model_and_codec("json" if is_keyless and options else form, model, layout)
+    neuron = Neuron(name, namespace, model, codec=codec, **options)
     types[neuron.topic] = neuron
     return neuron
 
@@ -49,11 +52,12 @@ Cool = Question(declare("Cool"), declare("Cooled"))
 questions = {Cool.asked.topic: Cool}
 
 # The types of serve/formats.js. The setting is the outdated one.
-for source in ("dev.declared", "dev.announced"):
-    declare("Sample", source, CheckedReading)
-    declare("Setting", source, keep="tank", durable=True)
-    asked = declare("Cool", source, CheckedReading)
-    questions[asked.topic] = Question(asked, declare("Cooled", source))
+sources, forms = ("dev.declared", "dev.announced"), ("json", "msgpack", "cbor", "protobuf")
+for source, form in itertools.product(sources, forms):
+    declare("Sample", source, CheckedReading, form)
+    declare("Setting", source, Reading, form, keep="tank", durable=True)
+    asked = declare("Cool", source, CheckedReading, form)
+    questions[asked.topic] = Question(asked, declare("Cooled", source, Reading, form, "reply"))
 
 output_lock = threading.Lock()
 call_ids = itertools.count()
@@ -62,13 +66,13 @@ handler_results = {}
 
 def send(**line):
     with output_lock:
-        print(json.dumps(line, default=Reading.model_dump), flush=True)
+        print(json.dumps(line, default=reading_of), flush=True)
 
 
 def call_handler(handler, reading):
     call_id = next(call_ids)
     future = handler_results[call_id] = Future()
-    send(id=call_id, call={"handler": handler, "reading": reading})
+    send(id=call_id, call={"handler": handler, "reading": reading_of(reading)})
     line = future.result()
     if "error" in line:
         raise RuntimeError(line["error"])
@@ -76,8 +80,7 @@ def call_handler(handler, reading):
 
 
 def unchecked(topic, reading):
-    # The client must refuse an invalid value, so pydantic does not validate it here.
-    return types[topic].model.model_construct(**reading)
+    return value_of(types[topic].model, reading)
 
 
 def show(entry):
@@ -113,10 +116,18 @@ class Program:
         return {key: show(entry) for key, entry in self.heat.entries().items()}
 
     def ask(self, topic, reading, timeout_ms):
-        return self.client.ask(questions[topic], unchecked(topic, reading), timeout_ms=timeout_ms)
+        request = unchecked(topic, reading)
+        try:
+            return reading_of(self.client.ask(questions[topic], request, timeout_ms=timeout_ms))
+        except AnswerError as error:
+            error.data = failure_of(questions[topic].asked.codec.name, error.data)
+            raise
 
     def answer(self, handler):
-        self.client.answer(Cool, lambda reading: Reading(**call_handler(handler, reading))).ready()
+        def reply(reading):
+            return unchecked(Cool.answered.topic, call_handler(handler, reading))
+
+        self.client.answer(Cool, reply).ready()
 
     def close(self):
         self.client.close()

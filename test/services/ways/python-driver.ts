@@ -6,9 +6,9 @@ import { delimiter } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { BuiltPackage } from "../../support/built-package.ts";
-import { pythonClientEnv, setUpPythonClient } from "../../support/set-up/python-client.ts";
+import { pythonClientEnv, setUpPythonFormats } from "../../support/set-up/python-client.ts";
 import type { Driver, DriverOptions } from "./driver.ts";
-import { Cool, type Reading } from "./types.ts";
+import { Cool, format, type Reading } from "./types.ts";
 
 interface Line {
   readonly id: number;
@@ -23,7 +23,7 @@ let commandFolder: string;
 
 /** Provides Python, and the command for its private servers. @returns The teardown. */
 export async function setUpPython(): Promise<() => void> {
-  ({ python } = await setUpPythonClient());
+  ({ python } = await setUpPythonFormats());
   const built = new BuiltPackage();
   commandFolder = built.file("cli");
   chmodSync(built.file("cli/main.js"), 0o755);
@@ -37,10 +37,11 @@ export async function startPython({
   sleeps,
   defer,
 }: Omit<DriverOptions, "newStore">): Promise<Driver> {
-  const child = spawn(python, ["test/services/ways/program.py"], {
+  const child = spawn(python, ["-B", "test/services/ways/program.py"], {
     env: {
       ...process.env,
       ...pythonClientEnv,
+      WAYS_FORMAT: format,
       PATH: `${commandFolder}${delimiter}${process.env["PATH"]}`,
     },
   });

@@ -1,6 +1,9 @@
 /** The types of the scenes. program.py declares the same ones. */
-import { Neuron, type NeuronOptions, Question } from "plexo";
+import process from "node:process";
+import { bytesCodec, type Codec, Neuron, type NeuronOptions, Question, stringCodec } from "plexo";
 import { jsonCodec } from "plexo/json";
+import { msgpackCodec } from "plexo/msgpack";
+import { messageSchema, protobufCodec } from "plexo/protobuf";
 import * as z from "zod";
 import { namespace } from "../../support/neurons.ts";
 
@@ -11,12 +14,37 @@ export interface Reading {
 
 export type Type = Neuron<Reading>;
 
+/** python-formats.test.ts selects the others. */
+export const format: string = process.env["WAYS_FORMAT"] ?? "json";
+
+const proto =
+  '// p.Item\n\nsyntax = "proto3";\n\npackage p;\n\nmessage Item {\n  string tank = 1;\n  double value = 2;\n}\n';
+
+/** The scenes compare plain objects in every format. Kept types need keys, which bytes and text lack. */
+function codecOf(schema: z.ZodType<Reading>, isKept: boolean): Codec<Reading> {
+  if (format === "msgpack") return msgpackCodec(schema);
+  if (format === "json" || (isKept && format !== "protobuf")) return jsonCodec(schema);
+  if (format !== "protobuf")
+    return { ...jsonCodec<Reading>(), name: (format === "text" ? stringCodec : bytesCodec).name };
+  const codec = protobufCodec(messageSchema<Reading & { $typeName: string }>(proto));
+  return {
+    name: codec.name,
+    schema: codec.schema,
+    encode: (reading) => codec.encode({ ...reading, $typeName: "p.Item" }),
+    decode(bytes) {
+      const { tank, value } = codec.decode(bytes);
+      return { tank, value };
+    },
+  };
+}
+
 function typeOf(
   name: string,
   options: NeuronOptions<Reading> = {},
   value = z.number().max(1_000).meta({ unit: "°C" }),
 ): Type {
-  return new Neuron(name, namespace, jsonCodec(z.object({ tank: z.string(), value })), options);
+  const codec = codecOf(z.object({ tank: z.string(), value }), options.keep !== undefined);
+  return new Neuron(name, namespace, codec, options);
 }
 
 /** Shows that a link works. */

@@ -17,3 +17,14 @@ print(f"Python {platform.python_version()}, pydantic {pydantic.VERSION}, websock
 `,
   );
 }
+
+/** Like `setUpPythonClient`, with protoc, and the libraries for Protocol Buffers and for the tests' codecs. */
+export function setUpPythonFormats(): Promise<PythonEnvironment> {
+  return setUpPythonEnvironment(
+    "python-formats",
+    `
+import capnp, cbor2, google.protobuf, grpc_tools, msgpack, pydantic, websockets
+print(f"protobuf {google.protobuf.__version__}, pycapnp {capnp.__version__}")
+`,
+  );
+}

@@ -20,7 +20,7 @@ import { setUpPackedProject } from "../set-up/packed-project.ts";
 import { setUpPaho } from "../set-up/paho.ts";
 import { run } from "../set-up/process.ts";
 import { setUpAlerting, setUpPrometheus } from "../set-up/prometheus.ts";
-import { setUpPythonClient } from "../set-up/python-client.ts";
+import { setUpPythonClient, setUpPythonFormats } from "../set-up/python-client.ts";
 import { installShells } from "../set-up/shells.ts";
 
 declare module "vitest" {
@@ -47,6 +47,7 @@ const tools: Readonly<Record<string, () => Promise<unknown>>> = {
   "nats/plant.": setUpPythonClient,
   "outages/": setUpNamespaces,
   "outages/brewery.": setUpPythonClient,
+  "python-formats/": setUpPythonFormats,
   "quickstart/changed-type.": setUpNamespaces,
   "tools/capnp.": setUpCapnpTool,
   "tools/completion.": installShells,
@@ -54,7 +55,7 @@ const tools: Readonly<Record<string, () => Promise<unknown>>> = {
   "tools/other-languages.": () =>
     Promise.all([setUpOpenApi(), setUpMicroPython(), setUpPythonClient()]),
   "tools/prometheus.": setUpPrometheus,
-  "ways/": setUpPythonClient,
+  "ways/": setUpPythonFormats,
 };
 
 /** @returns The teardown. */

@@ -2,7 +2,9 @@
 
 from ._blocking import BlockingClient, connect_blocking
 from ._blocking_commands import BlockingResponder, BlockingState, BlockingSubscription
+from ._bytes import Bytes
 from ._client import Client, connect
+from ._formats import Codec, TextCodec
 from ._handler import Metadata
 from ._requests import Responder
 from ._state import State
@@ -17,7 +19,9 @@ __all__ = [
     "BlockingResponder",
     "BlockingState",
     "BlockingSubscription",
+    "Bytes",
     "Client",
+    "Codec",
     "CodecError",
     "Entry",
     "Metadata",
@@ -29,6 +33,7 @@ __all__ = [
     "Responder",
     "State",
     "Subscription",
+    "TextCodec",
     "TransportError",
     "Unit",
     "connect",

@@ -79,10 +79,13 @@ class Channel:
             raise copy(self.failure)
         self.check_process()
 
-    def check_size(self, payload: bytes) -> None:
+    def check_size(self, topic: str, payload: bytes) -> None:
         """The server closes the connection if a payload is far too large."""
         if len(payload) > self.message_bytes_max:
-            message = f"the payload has {len(payload)} bytes; the limit is {self.message_bytes_max}"
+            message = (
+                f"a message of {topic} has {len(payload)} bytes, and the server's limit is "
+                f"{self.message_bytes_max}; raise --message-max of plexo serve, or send it in parts"
+            )
             raise RefusedError(message, "limit")
 
     def send(self, line: bytes) -> None:
@@ -120,7 +123,7 @@ class Channel:
             return known[key]
         members = {
             "topic": neuron.topic,
-            "schema": {"notation": "json-schema", "text": neuron.codec.schema_text},
+            "schema": neuron.codec.schema,
             "keep": neuron.keep or None,
             "key": key,
             "staleAfterMs": neuron.stale_after_ms,

@@ -3,14 +3,16 @@
 import json
 import sys
 import time
-from base64 import b64decode
+from base64 import b64decode, b64encode
 from collections.abc import Iterator
 from typing import Any
 
 from pydantic_core import from_json, to_json
 
 from ._budget import VALUES_MAX, check_values
+from ._json_codec import JsonCodec
 from .errors import AnswerError, NoAnswerError, PlexoError, RefusedError
+from .types import Neuron
 
 Header = dict[str, Any]
 
@@ -36,6 +38,19 @@ def format_line(op: str, payload: bytes | None = None, /, **members: object) -> 
     given = {name: value for name, value in members.items() if value is not None}
     header = to_json({"op": op, **given})
     return header if payload is None else header + b"\t" + payload
+
+
+def is_text(neuron: Neuron[Any]) -> bool:
+    """Whether its payloads are JSON on one line, from which the server reads the key."""
+    return isinstance(neuron.codec, JsonCodec)
+
+
+def format_value(
+    op: str, neuron: Neuron[Any], payload: bytes, key: str | None = None, **members: object
+) -> bytes:
+    if is_text(neuron):
+        return format_line(op, payload, **members)
+    return format_line(op, b64encode(payload), isBase64=True, key=key, **members)
 
 
 def join_frames(lines: list[bytes]) -> Iterator[bytes]:

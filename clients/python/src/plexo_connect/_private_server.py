@@ -52,7 +52,7 @@ class PrivateServer:
         self._stop_ms_max: float | None = _STOP_MS_MAX
         self._port = 0
         self._token = ""
-        self._last_output: deque[str] = deque(maxlen=10)
+        self._last_output: deque[str] = deque(maxlen=5)
 
     async def start(self) -> None:
         try:
@@ -117,7 +117,10 @@ class PrivateServer:
     async def _relay(self, output: IO[bytes]) -> None:
         while chunk := await read_chunk(output):
             text = chunk.decode(errors="replace").strip()
-            self._last_output.append(text)
+            # The server repeats a problem while it lasts.
+            for line in text.splitlines():
+                if line not in self._last_output:
+                    self._last_output.append(line)
             logger.warning("%s", text)
 
     async def _is_healthy(self) -> bool:

@@ -16,6 +16,10 @@ NO_FLAGS = "No pattern in this schema has flags."
 LENIENT = "The program accepts other values too."
 OWN_LIMITS = "The program checks the limits of this value in its own way."
 
+_PYDANTICS_BASE64 = ("binary", "base64", "base64url")
+# JSON needs a string for these, and MessagePack and CBOR may not.
+_NATIVE_FORMATS = (*_PYDANTICS_BASE64, "date-time", "date", "time", "duration", "uuid")
+
 # A code generator invents such names for an enum whose schema has none.
 _is_placeholder = re.compile(
     r"(?i)(int|integer|number|float|field|value)_(_|minus_)?[\d_]+"
@@ -29,12 +33,13 @@ class Description:
     schema: dict[str, Any]
     has_times: bool
     has_typed_dicts: bool
+    has_units: bool
     converts_input: bool
 
 
-def describe(adapter: TypeAdapter[Any]) -> Description:
+def describe(adapter: TypeAdapter[Any], *, is_json: bool) -> Description:
     """Raise `ValueError` if the type has a field that it would not read as it has written it."""
-    generator = _Generator()
+    generator = _Generator(is_json)
     adapter.rebuild()
     schema = {"$schema": generator.schema_dialect, **generator.generate(adapter.core_schema)}
     if generator.pattern_flags == {re.UNICODE}:
@@ -43,13 +48,16 @@ def describe(adapter: TypeAdapter[Any]) -> Description:
         schema,
         has_times="datetime" in generator.kinds,
         has_typed_dicts="typed-dict" in generator.kinds,
+        has_units=generator.has_units,
         converts_input=not generator.kinds.isdisjoint({"function-before", "function-wrap"}),
     )
 
 
 class _Generator(GenerateJsonSchema):
-    def __init__(self) -> None:
+    def __init__(self, is_json: bool) -> None:
         super().__init__()
+        self._is_json = is_json
+        self.has_units = False
         self.kinds: set[str] = set()
         self.pattern_flags: set[int] = set()
 
@@ -65,10 +73,30 @@ class _Generator(GenerateJsonSchema):
             for name, field in schema["fields"].items():
                 _check_aliases(name, field)
         result = super().generate_inner(schema)
+        self.has_units |= "unit" in result
+        if result.get("format") in _PYDANTICS_BASE64 and "contentEncoding" not in result:
+            self._check_bytes(schema)
+        if not self._is_json and result.get("format") in _NATIVE_FORMATS:
+            return {}
         for name, part in result.get("properties", {}).items():
             if _is_secret(part):
                 raise ValueError(f"the field {name} is a secret, which pydantic sends as asterisks")
         return result
+
+    def _check_bytes(self, schema: Any) -> None:
+        """pydantic's base64 types also decode a program's bytes, and skip all that is invalid."""
+        is_decoding = schema["type"] == "function-after"
+        if is_decoding or (self._is_json and schema["type"] == "bytes"):
+            raise ValueError(
+                "a field of bytes, or of one of pydantic's base64 types, can arrive as other "
+                "bytes; declare it as plexo_connect.Bytes, which is z.base64() in zod"
+            )
+
+    def handle_invalid_for_json_schema(self, schema: Any, error_info: str) -> JsonSchemaValue:
+        """A program's own codec may know the field's class."""
+        if self._is_json:
+            return super().handle_invalid_for_json_schema(schema, error_info)
+        return {}
 
     def field_title_should_be_set(self, schema: object) -> bool:
         return False

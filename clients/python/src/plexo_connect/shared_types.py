@@ -5,6 +5,7 @@ import re
 from pathlib import Path
 from typing import Any
 
+from ._json_codec import JsonCodec
 from .types import Answered, Asked, Mismatch, Neuron, Question, T
 
 _MEMBER = "x-plexo-types"
@@ -52,9 +53,11 @@ def load_neuron(
         history_ms=history_ms,
         mismatch=mismatch,
     )
-    if field := _changed_field(json.loads(neuron.codec.schema_text), entry["schema"]):
+    codec = neuron.codec
+    assert isinstance(codec, JsonCodec)
+    if field := _changed_field(json.loads(codec.schema_text), entry["schema"]):
         raise ValueError(f"{model.__name__} and {path} differ in {field}; generate the model again")
-    neuron.codec.adopt(entry["schema"])
+    codec.adopt(entry["schema"])
     return neuron
 
 
@@ -77,9 +80,17 @@ def _entry_of(neuron: Neuron[Any], **more: str | None) -> dict[str, object]:
         "isDurable": neuron.durable,
         "mismatch": None if neuron.mismatch == "strict" else neuron.mismatch,
         **more,
-        "schema": json.loads(neuron.codec.schema_text),
+        **_schema_members(neuron.codec.schema),
     }
     return {name: value for name, value in entry.items() if value}
+
+
+def _schema_members(schema: dict[str, str] | None) -> dict[str, object]:
+    if schema is None:
+        return {}
+    if schema["notation"] == "json-schema":
+        return {"schema": json.loads(schema["text"])}
+    return {"typeName": schema["typeName"], "descriptorSet": schema["descriptorSet"]}
 
 
 def _entry_for(path: str | Path, model: type[Any]) -> dict[str, Any]:

@@ -54,6 +54,7 @@ export function addServe(program: Command, shell: Shell, finish: (exitCode: numb
       128,
     )
     .option("--store <directory>", `for durable values (default: ${storeDefault})`)
+    .option("--message-max <size>", "for clients and posts (default: 1MiB)", sizeParser(1))
     .option("--host <address>", "the address to listen on", parseHost, "127.0.0.1")
     .option("--port <number>", "the port to listen on", parsePort, portDefault)
     .option("--token-file <file>", "the token that allows everything (default: a new one)")

@@ -8,6 +8,7 @@ export interface ServeFlags {
   readonly flushEvery?: number;
   readonly store?: string;
   readonly historyMb: number;
+  readonly messageMax?: number;
   readonly host: string;
   readonly port: number;
   readonly tokenFile?: string;

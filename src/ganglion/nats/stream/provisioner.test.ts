@@ -62,14 +62,14 @@ test("programs that start together all get their namespaces into the stream", as
   expect(server.config.subjects).toHaveLength(1 + keepers.length);
 });
 
-test("one program adds its namespaces one after the other, and each once", async () => {
+test("one program adds its waiting topics together, and each once", async () => {
   const server = new StreamServer();
   const keeper = await server.keeper();
-  const topics = numbers(20).map((index) => `dev.site${index % 10}.Count${index}.json`);
+  const topics = numbers(20).map((index) => `dev.site.Count${index % 10}.json`);
   expect(await Promise.all(topics.map((topic) => keeper.ensureCaptured(topic)))).not.toContain(
     false,
   );
-  expect([server.updateCount, server.config.subjects.length]).toEqual([10, 11]);
+  expect([server.updateCount, server.config.subjects.length]).toEqual([1, 11]);
 });
 
 test("a namespace that others remove is added with the last attempt, or there is an error", async () => {

@@ -27,6 +27,7 @@ import { duplicateWindowMsDefault } from "./duplicate-window.ts";
 import { MessageSizeLimit } from "./message-size-limit.ts";
 import type { CompleteStreamOptions } from "./options.ts";
 import { findDivertingTransform, type SubjectRules } from "./subject-transforms.ts";
+import { whileLocked } from "./update-lock.ts";
 import {
   mismatchesOf,
   ownDescription,
@@ -44,7 +45,7 @@ const invalidStreamConfig = 10_052;
 const streamNameInUse = 10_058;
 const nsPerMs = 1_000_000;
 /**
- * Concurrent stream updates overwrite each other. So each program checks after a while whether its
+ * An update without the lock can overwrite another. So each program checks after a while whether its
  * update has survived, and tries at most this many times.
  */
 const triesMax = 10;
@@ -85,9 +86,7 @@ export class StreamProvisioner {
   #clusterReplicas: number | undefined;
   /** With interest retention: the subjects, of those in use, that have a durable consumer. */
   readonly #awaitedSubjects = new Set<string>();
-  /**
-   * The subjects being added. They are added one by one, or the updates would overwrite each other.
-   */
+  /** The subjects being added. Each update adds all that are waiting. */
   readonly #additions = new Map<string, Promise<void>>();
   #lastAddition: Promise<void> = Promise.resolve();
   readonly #owner: ProvisionerOwner;
@@ -350,17 +349,32 @@ export class StreamProvisioner {
     const { name } = this.#options;
     const backOff = new BackOff(tryPauses);
     for (let tries = 0; ; tries++) {
-      const subjects = subjectsOf((await this.#find()) ?? (await this.#recreate()));
-      if (this.captures(subject)) return;
-      if (tries === triesMax) break;
-      const others = subjects.filter((each) => !covers(subject, each));
-      await this.#manager?.streams.update(name, { subjects: [...others, subject] });
+      if (await this.capturesNow(subject)) return;
+      if (tries === triesMax || this.#manager === undefined) break;
+      const manager = this.#manager;
+      await whileLocked(manager, name, this.#deadLetters.replace(/>$/, "$$lock"), async () => {
+        // If the server refuses one of the waiting subjects, the error must go to its caller.
+        await this.#widen(manager, [...this.#additions.keys()]).catch((cause: unknown) => {
+          if (this.#additions.size === 1) throw cause;
+          return this.#widen(manager, [subject]);
+        });
+      });
       await pause(backOff);
     }
     throw new TransportError(
       `the stream ${name} does not capture ${subject} yet: other programs update it at the same time`,
       { details: { stream: name, subject } },
     );
+  }
+
+  async #widen({ streams }: JetStreamManager, wanted: readonly string[]): Promise<void> {
+    const before = subjectsOf((await this.#find()) ?? (await this.#recreate()));
+    const added = wanted.filter((each) => !this.captures(each));
+    if (added.length === 0) return;
+    const isRedundant = (subject: string): boolean =>
+      added.some((each) => each !== subject && covers(each, subject));
+    const subjects = [...before, ...added].filter((each) => !isRedundant(each));
+    await streams.update(this.#options.name, { subjects });
   }
 
   async #find(): Promise<StreamConfig | undefined> {

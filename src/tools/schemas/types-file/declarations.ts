@@ -80,7 +80,7 @@ export class Declarations {
     return this.#hasMember(
       name,
       member,
-      (choice) => choice === "number" || stringType.test(choice),
+      (choice) => choice === "number" || choice === "bigint" || stringType.test(choice),
     );
   }
 

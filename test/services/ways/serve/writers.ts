@@ -31,9 +31,13 @@ export const writers: ReadonlyMap<WriterName, Start> = new Map<WriterName, Start
   ["command", commandWriter],
 ]);
 
-/** Python has only JSON. The server's types do not affect the command. */
+/** Those of program.py, which has its own codecs for two of them. */
+const pythonFormats = ["json", "msgpack", "cbor", "protobuf"];
+
+/** The server's types do not affect the command. */
 export function familiesFor(name: WriterName): readonly Family[] {
-  if (name.startsWith("Python")) return families.filter(({ format }) => format === "json");
+  if (name.startsWith("Python"))
+    return families.filter(({ format }) => pythonFormats.includes(format));
   if (name !== "command") return families;
   return families.filter(({ source }) => source === "declared");
 }

@@ -18,6 +18,7 @@ from pydantic_core import PydanticSerializationError, from_json, to_json
 from ._budget import VALUES_MAX, check_values, failing_fast
 from ._classes import ClassCheck
 from ._fields import FieldError, members_of
+from ._keys import KeyField, check_key_field
 from ._omissions import omitted_in, without_omitted
 from ._owner import OwnerSchema
 from ._schema import INTEGER_MAX, describe
@@ -47,14 +48,16 @@ def _has_nonfinite(shape: str) -> bool:
     return "NaN" in shape or "Infinity" in shape or "e000" in shape or "e+000" in shape
 
 
-class Codec(Generic[T]):
+class JsonCodec(Generic[T]):
     """The JSON form of a type that pydantic can validate."""
+
+    name = "json"
 
     def __init__(
         self, model: type[T], name: str = "a message", values_max: int = VALUES_MAX
     ) -> None:
         adapter = TypeAdapter(model)
-        description = describe(adapter)
+        description = describe(adapter, is_json=True)
         self.schema_text = json.dumps(description.schema, ensure_ascii=False, allow_nan=False)
         self._model = model
         self._name = name
@@ -79,12 +82,44 @@ class Codec(Generic[T]):
     def _validate_large(self) -> Callable[..., Any]:
         return failing_fast(self._core_schema).validate_json
 
+    @property
+    def schema(self) -> dict[str, str]:
+        return {"notation": "json-schema", "text": self.schema_text}
+
+    def key_field(self, name: str) -> KeyField:
+        """Read a key as the server does from the payload."""
+        model: Any = self._model
+        plain_attribute = None
+        if not getattr(model, "__pydantic_root_model__", True):
+            attribute, name = check_key_field(model, name)
+            field = model.model_fields[attribute]
+            if not field.is_required():
+                self._declare_required(name)
+            if not _has_serializer(model, field.metadata):
+                plain_attribute = attribute
+
+        def read(value: T) -> object:
+            key = getattr(value, plain_attribute, None) if plain_attribute else None
+            if type(key) in (str, int):
+                return key
+            data = json.loads(self.encode(value))
+            return data.get(name) if isinstance(data, dict) else None
+
+        return KeyField(name, read)
+
+    def _declare_required(self, name: str) -> None:
+        """Every message has its key, even a default one, and `plexo types` relies on that."""
+        schema = json.loads(self.schema_text)
+        if "properties" in schema and name not in schema.setdefault("required", []):
+            schema["required"].append(name)
+            self.schema_text = json.dumps(schema, ensure_ascii=False)
+
     def adopt(self, schema: dict[str, Any]) -> None:
         """Announce the schema of the type's owner, and write values as it requires."""
         self._owner = OwnerSchema(schema, json.loads(self.schema_text))
         self.schema_text = json.dumps(schema, ensure_ascii=False, indent=2)
 
-    def encode(self, value: T) -> str:
+    def encode(self, value: T) -> bytes:
         """Return the payload, or raise a `CodecError` that names the field."""
         if value is None and self._is_void:
             value = self.decode("null")
@@ -96,8 +131,8 @@ class Codec(Generic[T]):
             if self._owner is not None:
                 data = self._owner.fit(data, full)
         except ValueError as cause:
-            raise _refusal("value", cause) from cause
-        return data.decode()
+            raise refusal_of("value", cause) from cause
+        return data
 
     def _write_declared(self, value: T) -> tuple[bytes, bytes]:
         """Return the payload, and its form with a null for each unset field."""
@@ -167,11 +202,17 @@ class Codec(Generic[T]):
             if _has_nonfinite(shape) or (self._has_times and _find_naive_time(shape)):
                 _inspect(value, "")
         except ValueError as cause:
-            raise _refusal("payload", cause) from cause
+            raise refusal_of("payload", cause) from cause
         return value
 
 
-def _refusal(subject: str, cause: ValueError) -> CodecError:
+def _has_serializer(model: type[Any], annotations: list[object]) -> bool:
+    decorators = model.__pydantic_decorators__
+    is_annotated = any(hasattr(each, "when_used") for each in annotations)
+    return is_annotated or bool(decorators.field_serializers or decorators.model_serializers)
+
+
+def refusal_of(subject: str, cause: Exception) -> CodecError:
     if isinstance(cause, FieldError):
         pointer, reason = cause.args
     elif isinstance(cause, ValidationError) and cause.error_count() > _LISTED_ERRORS_MAX:
@@ -180,7 +221,7 @@ def _refusal(subject: str, cause: ValueError) -> CodecError:
         first = cause.errors()[0]
         pointer, reason = "".join(f"/{step}" for step in first["loc"]), first["msg"]
     else:
-        pointer, reason = "", str(cause)
+        pointer, reason = "", str(cause) or type(cause).__name__
     return CodecError(f"{subject} refused at {pointer or 'its root'}: {reason}")
 
 
