@@ -32,7 +32,6 @@ export async function accessOf(
   if (keys === undefined)
     throw new Refusal("forbidden", `this client may not ${action} ${topic}`, "type");
   hub.useTopic(topic);
-  await hub.checkDescriptors(type);
   if (action === "send") await hub.addSchema(type);
   const keyReader = keys === "all" ? undefined : await hub.trustedKeys.readerOf(topic);
   return { type, keys, keyReader };

@@ -1,13 +1,16 @@
 /** A type as clients declare it. Clients with equal declarations share one object. */
+import { messageSchema, protobufCodec } from "../../codec/protobuf.ts";
 import type { SchemaText } from "../../codec/schema.ts";
 import {
   descriptorSetLengthMax,
+  identityOf,
   idOfSchema,
   schemaTextLengthMax,
 } from "../../core/schema-identity.ts";
 import { codecNameOf } from "../../core/topic.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import type { DeclaredSchema, TypeHeader } from "../../protocol/client/frames.ts";
+import { because } from "../../util/text/failure-reason.ts";
 import type { RelayedValue } from "../relayed-impulse.ts";
 
 export type Declared = Omit<TypeHeader, "op" | "id">;
@@ -29,10 +32,23 @@ export function declaredIn(header: TypeHeader): Declared {
   return { topic, keep, key, staleAfterMs, isDurable, historyMs, mismatch, schema };
 }
 
+/** @throws {Refusal} */
 export function typeOf(declared: Declared, serial: number): DeclaredType {
-  const { topic, schema } = declared;
+  const { topic } = declared;
+  const schema = declared.schema && completed(topic, declared.schema);
   const isJson = codecNameOf(topic) === "json";
-  return { ...declared, serial, schemaId: schema && idOfSchema(schema), isJson };
+  return { ...declared, schema, serial, schemaId: schema && idOfSchema(schema), isJson };
+}
+
+/** Gives a Protocol Buffers schema without a text the form that `protobufCodec` announces. @throws {Refusal} */
+function completed(topic: string, schema: SchemaText): SchemaText | undefined {
+  if (schema.notation !== "protobuf" || schema.text !== "") return schema;
+  try {
+    return identityOf(protobufCodec(messageSchema(schema))).schema;
+  } catch (cause) {
+    const text = because(`the server cannot read the schema of ${topic}`, cause);
+    throw new Refusal("unavailable", text, "schema");
+  }
 }
 
 /** @throws {Refusal} unless the type has `keep`. */

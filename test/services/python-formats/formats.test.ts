@@ -225,6 +225,24 @@ sys.stdin.read()`);
   expect(output.stdout).toBe("ready\n");
 });
 
+test("Python refuses another Python program's renumbered field", async () => {
+  const { compile, start } = await openSite();
+  await compile("plant", plant);
+  await compile("other", plant.replace("celsius = 1", "celsius = 2"));
+  const { output } = start(`
+import plant_pb2 as pb
+client.react(Neuron("Tank", "dev.formats", pb.Tank), print).ready()
+print("ready")
+sys.stdin.read()`);
+  await expect.poll(() => output.stdout).toBe("ready\n");
+  await start(`
+import other_pb2 as pb
+client.transmit(Neuron("Tank", "dev.formats", pb.Tank), pb.Tank(probes={"top": {"celsius": 11}}))
+client.flush()`).ended();
+  await expect.poll(() => output.stderr).toMatch(/schema-mismatch.*celsius/);
+  expect(output.stdout).toBe("ready\n");
+});
+
 test("the command reads Protocol Buffers from write_types, and from a running program", async () => {
   const { compile, path, start, url } = await openSite();
   const plexo = (...args) => new TestShell().run(...args);
@@ -254,9 +272,6 @@ sys.stdin.read()`);
       "",
     ]);
   }
-  expect((await plexo("schema", "dev.formats.Tank.protobuf", "--via", url)).stdout).toContain(
-    "uint64 serial_id = 1;",
-  );
   expect(await check("--update")).toMatchObject({ exitCode: 0 });
   await write(plant.replace("celsius = 1;", "celsius = 1; string note = 2;"));
   expect(await check()).toMatchObject({ exitCode: 0 });

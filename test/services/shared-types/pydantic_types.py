@@ -5,7 +5,7 @@ from enum import Enum, IntEnum
 from typing import Annotated, Any, Literal
 from uuid import UUID, uuid4
 
-from plexo_connect import Unit
+from plexo_connect import Bytes, Unit
 from pydantic import BaseModel, Field, RootModel
 
 Celsius = Annotated[float, Unit("°C")]
@@ -80,6 +80,10 @@ class Switch(Enum):
 
 class Mode(BaseModel):
     mode: Switch
+
+
+class Photo(BaseModel):
+    jpeg: Bytes
 
 
 class Stage(BaseModel):

@@ -164,7 +164,7 @@ test("plexo check finds a changed unit or key of a pydantic model, and refuses o
     return plexo("check", join(folder, "next.json"), "--lock", join(folder, "lock"), ...flags);
   };
   await check(text, "--update");
-  expect((await check(text, "--frozen")).stdout).toBe("No breaking changes in 26 topics\n");
+  expect((await check(text, "--frozen")).stdout).toBe("No breaking changes in 27 topics\n");
   expect((await check(imperial(text))).stdout).toMatch(/Reading.json at \/value: the unit/);
   const rekeyed = text.replace('"keep": "tank"', '"keep": "value"');
   expect((await check(rekeyed)).stdout).toContain("Breaking changes in 1 topic");

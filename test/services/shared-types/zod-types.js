@@ -36,6 +36,7 @@ export const cases = {
     { "tank-id": "B", from: "cellar", maxLevel: 2 },
   ],
   Mode: [z.object({ mode: z.enum(["on", "off"]) }), { mode: "off" }],
+  Photo: [z.object({ jpeg: z.base64() }), { jpeg: "/9j/4AAQSkZJRvv/" }, { jpeg: "" }],
   Stage: [z.object({ stage: z.literal([1, 2, 3]) }), { stage: 2 }],
   Program: [z.object({ step: z.enum({ Off: 0, PreHeat: 1, Cool: 2 }) }), { step: 1 }],
   Moment: [

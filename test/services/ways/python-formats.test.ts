@@ -3,7 +3,11 @@ import { beforeAll, describe, test, vi } from "vitest";
 import type { WayName } from "./ways.ts";
 
 /** They need limits and units. test/services/python-formats has the changes that Protocol Buffers can show. */
-const needRules = ["An invalid value reaches no remote handler", "A changed meaning is reported"];
+const needRules = [
+  "An invalid value reaches no remote handler",
+  "A changed meaning is reported",
+  "A missed update makes the old value stale",
+];
 /** These formats have no keys, so they run the promises about messages and requests. */
 const isOfState = /value|fresh|update|withdrawals|outage|meaning/;
 

@@ -86,7 +86,7 @@ async function installServices(project: TestProject, isSelected: IsSelected): Pr
     console.log(`nats-server ${version}: ${file}`);
     project.provide("systemNatsServer", file);
   }
-  if (isSelected("nats", "brokers/", "workers/", "package/service.")) {
+  if (isSelected("nats", "brokers/", "python-formats/", "workers/", "package/service.")) {
     const setUp = process.env["TEST_NATS"] === "system" ? setUpNatsServer : setUpCurrentNatsServer;
     const { file, version } = await setUp();
     console.log(`nats-server ${version}: ${file}`);

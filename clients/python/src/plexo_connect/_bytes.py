@@ -23,6 +23,6 @@ Bytes = Annotated[
     bytes,
     PlainValidator(_read),
     PlainSerializer(_write, when_used="json"),
-    WithJsonSchema({"type": "string", "format": "base64", "contentEncoding": "base64"}),
+    WithJsonSchema({"type": "string", "contentEncoding": "base64"}),
 ]
 """Bytes in Python, and standard base64 in JSON, like `z.base64()`."""

@@ -71,7 +71,7 @@ def format_of(model: type[T], codec: Codec[T] | None, label: str, values_max: in
 
         return ProtobufCodec(model)
     try:
-        return JsonCodec(model, label, values_max)
+        return JsonCodec(model, f"{label}.json", values_max)
     except PydanticUserError as cause:
         if cause.code == "class-not-fully-defined":
             raise

@@ -74,9 +74,10 @@ class _Generator(GenerateJsonSchema):
                 _check_aliases(name, field)
         result = super().generate_inner(schema)
         self.has_units |= "unit" in result
-        if result.get("format") in _PYDANTICS_BASE64 and "contentEncoding" not in result:
+        if result.get("format") in _PYDANTICS_BASE64:
             self._check_bytes(schema)
-        if not self._is_json and result.get("format") in _NATIVE_FORMATS:
+        is_native = result.get("format") in _NATIVE_FORMATS or "contentEncoding" in result
+        if is_native and not self._is_json:
             return {}
         for name, part in result.get("properties", {}).items():
             if _is_secret(part):
