@@ -41,6 +41,10 @@ const others = {
     about: "a page in Chromium and up to 10,000 clients, beside Socket.IO and bare ws",
     needsRivals: true,
   },
+  "client-payloads": {
+    about: "the CPU time of binary payloads and requests through clients, beside Socket.IO (Linux)",
+    needsRivals: true,
+  },
   devices: {
     about: "up to 10,000 devices that publish and answer, beside Socket.IO",
     needsRivals: true,
@@ -87,7 +91,7 @@ ${linesOf(others)}
 
 Options:
   --quick         short runs, not saved in .cache/bench/ (all but agreement-cost and results)
-  --publish       quickstart, workers, validated, websocket, devices, kept-types, settings, python-client, console, record, history, year, catch-up, multicast bytes, mesh: replace their tables in bench/RESULTS.md
+  --publish       quickstart, workers, validated, websocket, client-payloads, devices, kept-types, settings, python-client, console, record, history, year, catch-up, multicast bytes, mesh: replace their tables in bench/RESULTS.md
   --minutes N     console: how long the load lasts (default: 1)
   --seconds N     record: how long the recording lasts (default: 40)
   --folder DIR    year: keep the generated log there, and use it again

@@ -5,6 +5,8 @@ import { createInterface } from "node:readline";
 import { endWithUs } from "../../test/support/end-with-us.ts";
 
 interface Serve extends AsyncDisposable {
+  readonly url: string;
+  readonly pid: number;
   readonly port: number;
   readonly token: string;
 }
@@ -21,6 +23,8 @@ export async function startServe(): Promise<Serve> {
   if (first.done) throw new Error("plexo serve has ended before it printed its address");
   const { port, hash } = new URL(first.value);
   return {
+    url,
+    pid: child.pid ?? 0,
     port: Number(port),
     token: hash.replace("#token=", ""),
     async [Symbol.asyncDispose]() {

@@ -6,7 +6,7 @@ import { completeQueueOptions } from "../core/queue.ts";
 import type { Reactant, ReactOptions } from "../core/reactant.ts";
 import type { Subscription } from "../core/subscription.ts";
 import type { MessageHeader } from "../protocol/client/frames.ts";
-import { payloadBytes } from "../protocol/client/lines.ts";
+import { type LinePayload, payloadBytes } from "../protocol/client/lines.ts";
 import { changeOf } from "../protocol/kept/change-id.ts";
 import { checkCount } from "../util/checks/ranges.ts";
 import { Deque } from "../util/collections/deque.ts";
@@ -66,7 +66,7 @@ export function subscribe<T>(
     if (isRepeat(message.header)) return;
     let value: T;
     try {
-      value = decode(neuron, message.text, message.header.isBase64);
+      value = decode(neuron, message.data, message.header.isBase64);
     } catch (cause) {
       return connection.dropped("undecodable", neuron, cause);
     }
@@ -108,16 +108,16 @@ export function subscribe<T>(
   function take(isOldest: boolean): Message {
     // "as": the callers have checked the length.
     const message = (isOldest ? queue.shift() : queue.pop()) as Message;
-    queuedBytes -= message.text.length + overheadBytes;
+    queuedBytes -= message.data.length + overheadBytes;
     return message;
   }
 
   function enqueue(message: Message): void {
     queue.push(message);
-    queuedBytes += message.text.length + overheadBytes;
+    queuedBytes += message.data.length + overheadBytes;
     if (running.size >= concurrency) return trim();
     scheduledCount += 1;
-    scheduler.add(deliverScheduled, message.text.length);
+    scheduler.add(deliverScheduled, message.data.length);
   }
 
   /** The queue's policy applies only while the handler is busy. */
@@ -136,9 +136,9 @@ export function subscribe<T>(
       hasStarted = true;
       connection.send({ op: "subscribe", id, type: connection.typeId(neuron), kept });
     },
-    receive(header, text = "") {
+    receive(header, data = "") {
       if (header.op === "message") {
-        enqueue(new Message(neuron, header, text));
+        enqueue(new Message(neuron, header, data));
       } else if (header.op === "gap") {
         const cause = new TransportError("the client or its link was too slow");
         connection.dropped("lost", neuron, cause, header.count);
@@ -169,12 +169,12 @@ export function subscribe<T>(
 class Message {
   readonly neuron: Neuron;
   readonly header: MessageHeader;
-  readonly text: string;
+  readonly data: LinePayload;
 
-  constructor(neuron: Neuron, header: MessageHeader, text: string) {
+  constructor(neuron: Neuron, header: MessageHeader, data: LinePayload) {
     this.neuron = neuron;
     this.header = header;
-    this.text = text;
+    this.data = data;
   }
 
   get topic(): string {
@@ -191,6 +191,6 @@ class Message {
   }
 
   get bytes(): Uint8Array {
-    return payloadBytes(this.text, this.header.isBase64);
+    return payloadBytes(this.data, this.header.isBase64);
   }
 }

@@ -53,10 +53,15 @@ export class SendWindow {
     return this.#sentBytes - this.#confirmedBytes;
   }
 
+  /** A sender asks for a confirmation after this many bytes. */
+  get bytesPerMark(): number {
+    return this.#bytesMax / marksPerWindow;
+  }
+
   /** @returns True if the sender must now call `mark`, and ask the receiver for a confirmation. */
   sent(byteCount: number): boolean {
     this.#sentBytes += byteCount;
-    return (this.#sentBytes - this.#markedBytes) * marksPerWindow >= this.#bytesMax;
+    return this.#sentBytes - this.#markedBytes >= this.bytesPerMark;
   }
 
   mark(nowMs: number): void {

@@ -3,7 +3,7 @@
 import type { Grant } from "../../ganglion/websocket/permissions.ts";
 import { keyLengthMax, Refusal } from "../../protocol/client/check-header.ts";
 import { computedKeys } from "../../protocol/client/frames.ts";
-import { payloadBytes } from "../../protocol/client/lines.ts";
+import { type LinePayload, payloadBytes } from "../../protocol/client/lines.ts";
 import { jsonTextOf } from "../../tools/schemas/load-transcoder.ts";
 import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { because, reasonOf } from "../../util/text/failure-reason.ts";
@@ -52,11 +52,11 @@ export function checkKey({ keys, type }: Access, key: string, field: string): vo
 }
 
 /** @throws {Refusal} */
-export function bytesOf(hub: Hub, text: string | undefined, isBase64?: boolean): Uint8Array {
-  if (text === undefined) throw new Refusal("payload", "the line needs a tab and a payload");
+export function bytesOf(hub: Hub, sent: LinePayload | undefined, isBase64?: boolean): Uint8Array {
+  if (sent === undefined) throw new Refusal("payload", "the line needs a tab and a payload");
   let bytes: Uint8Array;
   try {
-    bytes = payloadBytes(text, isBase64);
+    bytes = payloadBytes(sent, isBase64);
   } catch (cause) {
     throw new Refusal("payload", reasonOf(cause));
   }

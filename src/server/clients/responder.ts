@@ -7,7 +7,7 @@ import { nextImmediate } from "../../io/immediate.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import type { ClientClock } from "../../protocol/client/client-clock.ts";
 import type { AnswerHeader, FailHeader, ResultHeader } from "../../protocol/client/frames.ts";
-import { payloadText } from "../../protocol/client/lines.ts";
+import { type LinePayload, linePayloadOf } from "../../protocol/client/lines.ts";
 import { stallMs } from "../../protocol/requests/call-frame.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { AnswerError } from "../../util/errors.ts";
@@ -85,8 +85,8 @@ export class Responder {
   }
 
   /** @throws {Refusal} */
-  receive(header: ResultHeader | FailHeader, text: string | undefined): void {
-    const part = text === undefined ? undefined : bytesOf(this.#client.hub, text, header.isBase64);
+  receive(header: ResultHeader | FailHeader, sent: LinePayload | undefined): void {
+    const part = sent === undefined ? undefined : bytesOf(this.#client.hub, sent, header.isBase64);
     if (header.op === "result")
       return this.#step(header.call, { part, hasMore: header.hasMore === true });
     const { call, name, message, status } = header;
@@ -158,13 +158,12 @@ export class Responder {
     };
     this.#calls.set(number, call);
     signal.addEventListener("abort", cancel);
-    const { text, isBase64 } = payloadText(payload, access.type.isJson);
     const sentAtMs = sentAt?.getTime();
     const deadlineMs = this.#clock.clientMsOf(context.startByMs ?? Number.POSITIVE_INFINITY);
     const lateMs = this.#clock.clientMsOf(systemClock.nowMs() + stallMs);
     const unqueue = output.sendInOrder(
-      { op: "request", id, call: number, deadlineMs, lateMs, sender, sentAtMs, isBase64 },
-      text,
+      { op: "request", id, call: number, deadlineMs, lateMs, sender, sentAtMs },
+      linePayloadOf(payload, access.type.isJson),
     );
     try {
       for (;;) {

@@ -1,6 +1,7 @@
 /** One subscription of a client, with its messages that wait in the client's queue. */
 import { Buffer } from "node:buffer";
 import type { DropReason } from "../../core/incident.ts";
+import type { Line } from "../../protocol/client/lines.ts";
 import { Deque } from "../../util/collections/deque.ts";
 import type { Keys } from "./audience.ts";
 import { lineWith, type Output, type Producer } from "./output.ts";
@@ -17,7 +18,7 @@ export interface SubscriberOptions {
 
 interface Held extends Producer {
   /** Undefined for a gap alone. */
-  readonly tail: string | undefined;
+  readonly tail: Line | undefined;
   readonly byteCount: number;
   /** How many messages are missing directly before it. */
   gapCount: number;
@@ -56,7 +57,7 @@ export class Subscriber implements Lane {
     return this.output.queuedBytes >= (hasReserve ? 2 : 1 + slack) * queueBytesMax;
   }
 
-  offer(tail: string): void {
+  offer(tail: Line): void {
     const { output } = this;
     // A message must not overtake a state change. Replies and requests take longer than its microtask.
     for (const state of output.states) state.catchUp();
@@ -88,8 +89,8 @@ export class Subscriber implements Lane {
     this.output.overload.forget(this);
   }
 
-  #hold(gapCount: number, tail: string | undefined): void {
-    const byteCount = tail === undefined ? 0 : Buffer.byteLength(tail);
+  #hold(gapCount: number, tail: Line | undefined): void {
+    const byteCount = typeof tail === "string" ? Buffer.byteLength(tail) : (tail?.length ?? 0);
     const held = { tail, byteCount, gapCount, resume: this.#resume, close: this.#close };
     this.#held.push(held);
     this.#heldBytes += byteCount;
@@ -143,7 +144,7 @@ export class Subscriber implements Lane {
     return earlierCount + count;
   }
 
-  #write(gapCount: number, tail: string | undefined): void {
+  #write(gapCount: number, tail: Line | undefined): void {
     const { id } = this.#options;
     if (gapCount > 0) this.output.send({ op: "gap", id, count: gapCount });
     if (tail !== undefined) this.output.write(lineWith("message", id, tail));

@@ -1,8 +1,9 @@
 import { checkHeader, Refusal } from "../../../src/protocol/client/check-header.ts";
+import { FrameWriter } from "../../../src/protocol/client/frame-writer.ts";
 import {
   lineOf,
+  linePayloadOf,
   payloadBytes,
-  payloadText,
   readLines,
 } from "../../../src/protocol/client/lines.ts";
 import { messageTarget } from "../message-target.ts";
@@ -35,9 +36,9 @@ function verdictOf(header: Readonly<Record<string, unknown>>): string {
   }
 }
 
-function linesOf(bytes: Uint8Array): { verdict: string; payload: Uint8Array }[] {
+function linesOf(sent: string | Uint8Array): { verdict: string; payload: Uint8Array }[] {
   const lines: ReturnType<typeof linesOf> = [];
-  readLines(new TextDecoder().decode(bytes), (header, text = "") => {
+  readLines(sent, (header, text = "") => {
     lines.push({
       verdict: verdictOf(header),
       payload: payloadBytes(text, header["isBase64"] === true),
@@ -47,16 +48,24 @@ function linesOf(bytes: Uint8Array): { verdict: string; payload: Uint8Array }[] 
 }
 
 /** One frame of the client protocol. */
-export const frame: FuzzTarget = messageTarget({ dictionary, decode: linesOf });
+export const frame: FuzzTarget = messageTarget({
+  dictionary,
+  decode: (bytes) =>
+    // A binary frame begins with its length.
+    linesOf(bytes[0] === 0 ? bytes : new TextDecoder().decode(bytes)),
+});
 
 /** Whatever a publisher calls JSON, it reaches a client unchanged, and adds no line to the frame. */
 export const payload: FuzzTarget = {
   dictionary,
   check(input) {
-    const { text, isBase64 } = payloadText(input, true);
-    const [line, ...more] = linesOf(Buffer.from(lineOf({ op: "message", id: 1, isBase64 }, text)));
-    if (line !== undefined && more.length === 0 && Buffer.compare(line.payload, input) === 0)
-      return;
-    throw new Finding("what is encoded again is the input", `it is sent as ${text}`);
+    for (const isBinary of [false, true]) {
+      const writer = Object.assign(new FrameWriter(), { isBinary });
+      writer.add(lineOf({ op: "message", id: 1 }, linePayloadOf(input, true)));
+      const sent = writer.take();
+      const [line, ...more] = linesOf(sent);
+      if (line === undefined || more.length > 0 || Buffer.compare(line.payload, input) !== 0)
+        throw new Finding("what is encoded again is the input", `it is sent as ${String(sent)}`);
+    }
   },
 };

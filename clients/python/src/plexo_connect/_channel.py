@@ -10,7 +10,7 @@ from typing import Any, Protocol
 from weakref import WeakKeyDictionary
 
 from ._flow import Flow, SendWindow
-from ._lines import Header, format_line, now_ms
+from ._lines import Header, Line, format_line, now_ms
 from ._scheduler import Scheduler
 from .errors import PlexoError, RefusedError, TransportError
 from .types import Neuron
@@ -55,7 +55,7 @@ class Channel:
         self.tasks: set[asyncio.Future[object]] = set()
         self.scheduler = Scheduler(self.start_task)
         self._pid = os.getpid()
-        self._lines: list[bytes] = []
+        self._lines: list[Line] = []
         self._has_lines = asyncio.Event()
         self._changed = asyncio.Event()
         self._declarations: dict[bytes, tuple[int, bytes]] = {}
@@ -88,12 +88,12 @@ class Channel:
             )
             raise RefusedError(message, "limit")
 
-    def send(self, line: bytes) -> None:
+    def send(self, line: Line) -> None:
         """Do nothing while disconnected: each part sends what it needs on the next connection."""
         if self.is_connected:
             self.flow.write(line)
 
-    def send_ahead(self, line: bytes) -> None:
+    def send_ahead(self, line: Line) -> None:
         """Pass the lines that wait for the window."""
         self._lines.append(line)
         self._has_lines.set()
@@ -110,7 +110,7 @@ class Channel:
         """Whether the window is open, or has been since `open_count` had this value."""
         return self.flow.is_open or self.open_count != open_count
 
-    async def take_lines(self) -> list[bytes]:
+    async def take_lines(self) -> list[Line]:
         """Return the lines of at least one event-loop tick."""
         await self._has_lines.wait()
         self._has_lines.clear()

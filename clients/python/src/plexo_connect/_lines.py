@@ -3,8 +3,9 @@
 import json
 import sys
 import time
-from base64 import b64decode, b64encode
+from base64 import b64decode
 from collections.abc import Iterator
+from dataclasses import dataclass
 from typing import Any
 
 from pydantic_core import from_json, to_json
@@ -20,6 +21,22 @@ MARK = b'{"op":"mark"}'
 MARKED = b'{"op":"marked"}'
 
 _FRAME_BYTES = 64 * 1024
+# A binary frame begins with the length of its lines.
+_TEXT_LENGTH_BYTES = 4
+
+
+@dataclass(slots=True)
+class BinaryLine:
+    """A line whose payload follows the lines of its frame."""
+
+    header: bytes
+    payload: bytes | memoryview
+
+    def __len__(self) -> int:
+        return len(self.header) + len(self.payload)
+
+
+Line = bytes | BinaryLine
 
 
 def now_ms() -> int:
@@ -47,34 +64,54 @@ def is_text(neuron: Neuron[Any]) -> bool:
 
 def format_value(
     op: str, neuron: Neuron[Any], payload: bytes, key: str | None = None, **members: object
-) -> bytes:
+) -> Line:
     if is_text(neuron):
         return format_line(op, payload, **members)
-    return format_line(op, b64encode(payload), isBase64=True, key=key, **members)
+    return BinaryLine(format_line(op, key=key, **members), payload)
 
 
-def join_frames(lines: list[bytes]) -> Iterator[bytes]:
-    start = size = 0
+def join_frames(lines: list[Line]) -> Iterator[tuple[bytes, bool]]:
+    """Yield each frame, and whether it is text."""
+    texts: list[bytes] = []
+    payloads: list[bytes | memoryview] = []
+    size = 0
     for end, line in enumerate(lines, 1):
         size += len(line)
+        if isinstance(line, bytes):
+            texts.append(line)
+        else:
+            texts.append(b"%b%d" % (line.header, len(line.payload)))
+            payloads.append(line.payload)
         if size >= _FRAME_BYTES or line is MARK or end == len(lines):
-            yield b"\n".join(lines[start:end])
-            start, size = end, 0
+            frame = b"\n".join(texts)
+            if payloads:
+                frame = b"".join([len(frame).to_bytes(_TEXT_LENGTH_BYTES), frame, *payloads])
+            yield frame, not payloads
+            texts, payloads, size = [], [], 0
 
 
 def split_frame(frame: bytes, parts: list[bytes]) -> Iterator[tuple[Header, bytes]]:
     """`parts` holds the beginning of the next payload from one frame to the next."""
-    for line in frame.split(b"\n"):
-        if line:
-            text, tab, payload = line.partition(b"\t")
-            header = _parse(text)
-            if header["op"] == "part":
-                parts.append(payload)
-                continue
-            if parts and tab:
-                payload = b"".join([*parts, payload])
-                parts.clear()
-            yield header, b64decode(payload) if header.get("isBase64") else payload
+    lines, at = frame, 0
+    # A text frame is empty, or begins with a header. As a length, a brace would mean 2 GB.
+    if is_binary := frame[:1] not in (b"", b"{"):
+        at = _TEXT_LENGTH_BYTES + int.from_bytes(frame[:_TEXT_LENGTH_BYTES])
+        lines = frame[_TEXT_LENGTH_BYTES:at]
+    for line in filter(None, lines.split(b"\n")):
+        text, separator, payload = line.partition(b"\t")
+        if is_binary and not separator and not line.endswith(b"}"):
+            text, separator, digits = line.rpartition(b"}")
+            text += separator
+            payload = frame[at : at + int(digits)]
+            at += len(payload)
+        header = _parse(text)
+        if header["op"] == "part":
+            parts.append(payload)
+            continue
+        if parts and separator:
+            payload = b"".join([*parts, payload])
+            parts.clear()
+        yield header, b64decode(payload) if header.get("isBase64") else payload
 
 
 def error_of(header: Header, payload: bytes) -> PlexoError:

@@ -1,0 +1,47 @@
+/** Collects the lines of one frame; see "Frames" in docs/protocols/client.md. */
+import { base64Of } from "../../util/text/base64.ts";
+import { encodeUtf8 } from "../utf8.ts";
+import { type Line, textLengthBytes } from "./lines.ts";
+
+export class FrameWriter {
+  /** True if the peer reads binary frames. Otherwise bytes travel as base64. */
+  isBinary = false;
+  #text = "";
+  #payloads: Uint8Array[] = [];
+  #payloadBytes = 0;
+
+  /** The characters and bytes so far. */
+  get length(): number {
+    return this.#text.length + this.#payloadBytes;
+  }
+
+  add(line: Line): void {
+    const text = typeof line === "string" ? line : this.#addPayload(line.header, line.payload);
+    this.#text = this.#text === "" ? text : `${this.#text}\n${text}`;
+  }
+
+  #addPayload(header: string, payload: Uint8Array): string {
+    if (!this.isBinary) return `${header.slice(0, -1)},"isBase64":true}\t${base64Of(payload)}`;
+    this.#payloads.push(payload);
+    this.#payloadBytes += payload.length;
+    return `${header}${payload.length}`;
+  }
+
+  /** Returns the frame, and starts the next. */
+  take(): string | Uint8Array {
+    const [text, payloads] = [this.#text, this.#payloads];
+    this.#text = "";
+    if (payloads.length === 0) return text;
+    const lines = encodeUtf8(text);
+    const frame = new Uint8Array(textLengthBytes + lines.length + this.#payloadBytes);
+    new DataView(frame.buffer).setUint32(0, lines.length);
+    let at = textLengthBytes;
+    for (const part of [lines, ...payloads]) {
+      frame.set(part, at);
+      at += part.length;
+    }
+    this.#payloads = [];
+    this.#payloadBytes = 0;
+    return frame;
+  }
+}
