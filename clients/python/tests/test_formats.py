@@ -16,6 +16,7 @@ from pydantic import (
     BeforeValidator,
     ConfigDict,
     create_model,
+    field_serializer,
 )
 
 from plexo_connect import Bytes, CodecError, Neuron, TextCodec
@@ -45,6 +46,8 @@ class Lines:
     [
         (Plain, {}, "no format fits.*Plain.*pydantic.*protoc.*codec="),
         (bytearray, {}, "no format fits"),
+        (Timestamp(), {}, "must be a class"),
+        (str | Bytes, {}, "cannot tell text from Bytes"),
         (bytes, {"keep": "tank"}, "bytes has no fields; use keep=True"),
         (bytes, {"codec": TextCodec()}, "needs the model str"),
         (str, {"codec": TextCodec}, "must be an instance"),
@@ -97,7 +100,7 @@ def test_a_wrong_payload_is_refused(model, codec, payload):
 def test_an_unset_key_is_refused():
     neuron = Neuron("Item", "dev", FieldDescriptorProto, keep="type_name")
     assert (neuron.keep, neuron.key_of(FieldDescriptorProto(type_name=""))) == ("typeName", "")
-    with pytest.raises(CodecError, match="at /typeName"):
+    with pytest.raises(CodecError, match="at /type_name: the key field is not set"):
         neuron.key_of(FieldDescriptorProto())
 
 
@@ -143,3 +146,20 @@ def test_bytes_travel_as_standard_base64(annotation):
     for wrong in ("a", "two words", "é"):
         with pytest.raises(CodecError, match="at /jpeg"):
             codec.decode(json.dumps({"jpeg": wrong}).encode())
+
+
+@pytest.mark.parametrize("default", [b"abcd", JPEG])
+def test_a_default_of_bytes_is_declared_as_it_is_sent(default):
+    model = create_model("Photo", jpeg=(Bytes, default))
+    codec = Neuron("Photo", "dev", model).codec
+    declared = json.loads(codec.schema["text"])["properties"]["jpeg"]["default"]
+    assert json.loads(codec.encode(model())) == {"jpeg": declared}
+
+
+def test_an_own_codec_has_the_key_that_it_sends():
+    class Tank(BaseModel):
+        name: str
+        upper = field_serializer("name")(lambda _, name: name.upper())
+
+    neuron = Neuron("Tank", "dev", Tank, codec=Lines("own", Tank), keep="name")
+    assert neuron.key_of(Tank(name="a")) == "A"

@@ -1,4 +1,5 @@
 /** The readers of a feed, by key. A change costs nothing for the readers of other keys. */
+import type { IncidentHeader } from "../../protocol/client/frames.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import type { Verdicts } from "../catalog/verdicts.ts";
 import type { DeclaredType } from "./declared-type.ts";
@@ -40,4 +41,14 @@ export class Audience<Reader extends { readonly keys: Keys }> {
     for (const reader of this.#ofAllKeys) action(reader);
     for (const reader of this.#byKey.get(key) ?? []) action(reader);
   }
+}
+
+export function tooLongIncident(
+  { type, messageBytesMax }: FeedOptions,
+  byteCount: number,
+): IncidentHeader {
+  const message =
+    `a message of ${byteCount} bytes exceeds the messageBytesMax for clients, ${messageBytesMax}; ` +
+    "plexo serve raises it with --message-max";
+  return { op: "incident", kind: "peer-refused", topic: type.topic, message };
 }

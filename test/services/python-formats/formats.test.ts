@@ -328,6 +328,15 @@ client.close()`;
   expect(await (await openSite()).start(code).ended()).toEqual([
     expect.stringMatching(/^limit .*dev.formats.Frame.bytes has 3000000 bytes.*--message-max/),
   ]);
+  const small = await openSite();
+  const { output } = small.start(`
+client.react(Neuron("Frame", "dev.formats", bytes), len).ready()
+print("ready")
+sys.stdin.read()`);
+  await expect.poll(() => output.stdout).toBe("ready\n");
+  await small.plexus.ready("dev.formats.Frame.bytes");
+  await small.plexus.transmitRaw("dev.formats.Frame.bytes", new Uint8Array(3_000_000));
+  await expect.poll(() => output.stderr).toMatch(/3000000 bytes.*--message-max/);
   const [{ plexus, start, url }, sizes] = [await openSite(newMesh(), ["--message-max", "4MB"]), []];
   await plexus.react(
     new Neuron("Frame", "dev.formats", bytesCodec),
@@ -352,7 +361,7 @@ for name in ("Open", "Shut", "Open", "Shut"):
     try: print(client.flush())
     except RefusedError as error: print(error)`;
   const url = `${broker}?user=sensor&passwordFile=${python.path("password")}`;
-  const serve = await startServe([url]);
+  const serve = await startServe([url, "--store", python.path("store")]);
   await expect
     .poll(() => serve.json("/health"))
     .not.toMatchObject({ parts: [{ problem: expect.stringContaining("waiting") }] });
@@ -364,6 +373,11 @@ for name in ("Open", "Shut", "Open", "Shut"):
     const lines = await python.start("-c", header + code, ...login).ended();
     expect(lines).toEqual(["None", denied, "None", denied]);
   }
+  const save = `
+try: client.transmit(Neuron("Shut", "dev.formats", int, keep=True, durable=True), 1)
+except RefusedError as error: print(error)`;
+  const saver = python.start("-c", header + save, serve.socketUrl, serve.token);
+  expect(await saver.ended()).toEqual([denied]);
 });
 
 test("a private server on a broker finds a running subscriber at its first message", async () => {

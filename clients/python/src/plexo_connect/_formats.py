@@ -67,6 +67,8 @@ def format_of(model: type[T], codec: Codec[T] | None, label: str, values_max: in
         return _CodecFormat(bytes, _BytesCodec())
     # A generated class is recognised without an import, because protobuf is optional.
     if hasattr(model, "DESCRIPTOR") and hasattr(model, "SerializeToString"):
+        if not isinstance(model, type):
+            raise ValueError(f"the model of {label} must be a class, not one of its messages")
         from ._protobuf import ProtobufCodec
 
         return ProtobufCodec(model)
@@ -130,6 +132,9 @@ class _CodecFormat(Generic[T]):
             attribute, sent_name = check_key_field(self._model, name)
 
         def read(value: object) -> object:
+            if isinstance(value, BaseModel):
+                # The field may have a serializer.
+                return value.model_dump(include={attribute}, by_alias=True).get(sent_name)
             if isinstance(value, Mapping):
                 return value.get(name)
             return getattr(value, attribute, None)

@@ -77,7 +77,7 @@ class ProtobufCodec:
 
         def read(value: Any) -> object:
             if field.has_presence and not value.HasField(field.name):
-                return None
+                raise CodecError(f"value refused at /{field.name}: the key field is not set")
             member = getattr(value, field.name)
             return member.value if is_wrapper else member
 

@@ -1,6 +1,7 @@
 """Writes the JSON Schema of a model as plexo does for zod, so that the two can be compared."""
 
 import re
+from base64 import b64encode
 from dataclasses import dataclass
 from typing import Any
 
@@ -76,6 +77,11 @@ class _Generator(GenerateJsonSchema):
         self.has_units |= "unit" in result
         if result.get("format") in _PYDANTICS_BASE64:
             self._check_bytes(schema)
+        strings = [each for each in result.get("anyOf", ()) if each.get("type") == "string"]
+        if len({"contentEncoding" in each for each in strings}) > 1:
+            raise ValueError(
+                "a reader of JSON cannot tell text from Bytes; give each its own field"
+            )
         is_native = result.get("format") in _NATIVE_FORMATS or "contentEncoding" in result
         if is_native and not self._is_json:
             return {}
@@ -104,6 +110,8 @@ class _Generator(GenerateJsonSchema):
 
     def encode_default(self, dft: object) -> object:
         """Write a default as it is sent, which is without the unset fields of its models."""
+        if isinstance(dft, bytes):
+            return b64encode(dft).decode()
         return _without_unset(dft, super().encode_default(dft))
 
     def int_schema(self, schema: core_schema.IntSchema) -> JsonSchemaValue:

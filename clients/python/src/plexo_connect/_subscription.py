@@ -45,7 +45,7 @@ class Subscription(Command):
             case "message":
                 self._queue(header, payload)
             case "gap":
-                self._count_gap("the program reads too slowly")
+                self._count_gap("the program reads too slowly, or a message is too large")
             case "ok":
                 self._set_ready()
 

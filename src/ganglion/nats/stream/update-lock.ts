@@ -49,8 +49,8 @@ async function lock(manager: JetStreamManager, stream: string, subject: string):
         inactive_threshold: leaseMs * nsPerMs,
         mem_storage: true,
         num_replicas: 1,
-        // The server would accept equal settings from a second program.
-        max_waiting: 1 + (randomUint32() >>> 2),
+        // The server would accept equal settings from a second program. Version 2.9 allocates 8 bytes for each.
+        max_waiting: 1 + (randomUint32() % 16_384),
       });
       return true;
     } catch (cause) {
