@@ -159,7 +159,7 @@ def test_a_default_of_bytes_is_declared_as_it_is_sent(default):
 def test_an_own_codec_has_the_key_that_it_sends():
     class Tank(BaseModel):
         name: str
-        upper = field_serializer("name")(lambda _, name: name.upper())
+        upper = field_serializer("name")(lambda self, name: name.upper())
 
     neuron = Neuron("Tank", "dev", Tank, codec=Lines("own", Tank), keep="name")
     assert neuron.key_of(Tank(name="a")) == "A"
