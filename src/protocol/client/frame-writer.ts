@@ -1,11 +1,8 @@
 /** Collects the lines of one frame; see "Frames" in docs/protocols/client.md. */
-import { base64Of } from "../../util/text/base64.ts";
 import { encodeUtf8 } from "../utf8.ts";
 import { type Line, textLengthBytes } from "./lines.ts";
 
 export class FrameWriter {
-  /** True if the peer reads binary frames. Otherwise bytes travel as base64. */
-  isBinary = false;
   #text = "";
   #payloads: Uint8Array[] = [];
   #payloadBytes = 0;
@@ -21,7 +18,6 @@ export class FrameWriter {
   }
 
   #addPayload(header: string, payload: Uint8Array): string {
-    if (!this.isBinary) return `${header.slice(0, -1)},"isBase64":true}\t${base64Of(payload)}`;
     this.#payloads.push(payload);
     this.#payloadBytes += payload.length;
     return `${header}${payload.length}`;

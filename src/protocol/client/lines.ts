@@ -2,7 +2,7 @@
 import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { PeerError } from "../../util/errors.ts";
-import { bytesOfBase64 } from "../../util/text/base64.ts";
+import { base64Of, bytesOfBase64 } from "../../util/text/base64.ts";
 import { Utf8Writer } from "../../util/text/utf8-writer.ts";
 import { decodeUtf8 } from "../utf8.ts";
 import type { ClientHeader, ServerHeader } from "./frames.ts";
@@ -41,6 +41,12 @@ export function lineOf(header: ClientHeader | ServerHeader, payload?: LinePayloa
 export function withPayload(header: string, payload: LinePayload | undefined): Line {
   if (payload === undefined) return header;
   return typeof payload === "string" ? `${header}\t${payload}` : new BinaryLine(header, payload);
+}
+
+/** For a peer that reads no binary frames. */
+export function asText(line: Line): string {
+  if (typeof line === "string") return line;
+  return `${line.header.slice(0, -1)},"isBase64":true}\t${base64Of(line.payload)}`;
 }
 
 /**

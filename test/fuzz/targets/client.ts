@@ -1,6 +1,7 @@
 import { checkHeader, Refusal } from "../../../src/protocol/client/check-header.ts";
 import { FrameWriter } from "../../../src/protocol/client/frame-writer.ts";
 import {
+  asText,
   lineOf,
   linePayloadOf,
   payloadBytes,
@@ -59,9 +60,10 @@ export const frame: FuzzTarget = messageTarget({
 export const payload: FuzzTarget = {
   dictionary,
   check(input) {
-    for (const isBinary of [false, true]) {
-      const writer = Object.assign(new FrameWriter(), { isBinary });
-      writer.add(lineOf({ op: "message", id: 1 }, linePayloadOf(input, true)));
+    const written = lineOf({ op: "message", id: 1 }, linePayloadOf(input, true));
+    for (const form of [written, asText(written)]) {
+      const writer = new FrameWriter();
+      writer.add(form);
       const sent = writer.take();
       const [line, ...more] = linesOf(sent);
       if (line === undefined || more.length > 0 || Buffer.compare(line.payload, input) !== 0)
