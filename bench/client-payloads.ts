@@ -8,7 +8,7 @@ import { NatsServer } from "../test/support/nats-server.ts";
 import { setUpNatsPy } from "../test/support/set-up/nats-py.ts";
 import { setUpNatsServer } from "../test/support/set-up/nats-server.ts";
 import { pythonClientEnv, setUpPythonClient } from "../test/support/set-up/python-client.ts";
-import { type Load, type Scene, scenes } from "./client-payloads/scenes.ts";
+import { clientPayloadsTitle, type Load, type Scene, scenes } from "./client-payloads/scenes.ts";
 import { Side } from "./client-payloads/side.ts";
 import { startServe } from "./python-client/serve.ts";
 import { amount } from "./report.ts";
@@ -42,7 +42,7 @@ for (const scene of selected.filter(({ load }) => load.action === "python")) {
 }
 
 const text = rows.join("\n");
-await tell([{ title: "Payloads through clients", text }], { keeps: !isQuick });
+await tell([{ title: clientPayloadsTitle, text }], { keeps: !isQuick });
 if (values.publish) await publishTable("client-payloads", text);
 
 async function compare(scene: Scene, ours: Side, theirs: Side, peer: string): Promise<void> {

@@ -22,6 +22,7 @@ const runs = [
   "mqtt",
   "validated",
   "websocket",
+  "client-payloads",
   "devices",
   "kept-types",
   "settings",

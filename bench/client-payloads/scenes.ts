@@ -12,6 +12,8 @@ export interface Scene {
   readonly load: Load;
 }
 
+export const clientPayloadsTitle = "Payloads through clients";
+
 /** A sender waits for its receiver after this many bytes, so that no queue overflows. */
 export const batchBytes = 2_000_000;
 

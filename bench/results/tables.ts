@@ -1,6 +1,7 @@
 /** Chooses what bench/RESULTS.md shows of all results. */
 
 import { catchUpTitle } from "../catch-up/table.ts";
+import { clientPayloadsTitle } from "../client-payloads/scenes.ts";
 import { consoleTables } from "../console/table.ts";
 import { devicesTitle } from "../devices/table.ts";
 import { historyTitle } from "../history/table.ts";
@@ -123,6 +124,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
     validated: validatedTable(read),
     "key-value": keyValueTable(read),
     clients: clientsTable(read),
+    "client-payloads": read.text(clientPayloadsTitle),
     devices: read.text(devicesTitle),
     "kept-types": read.text(keptTypesTitle),
     settings: read.text(settingsTitle),

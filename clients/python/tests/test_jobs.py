@@ -275,7 +275,7 @@ def test_a_private_server_without_a_stream_refuses_jobs(types):
 
 
 async def test_a_job_beyond_the_size_limit_leaves_the_connection_open(nats, client, types):
-    with pytest.raises(RefusedError, match="the limit is"):
+    with pytest.raises(RefusedError, match="the server's limit is"):
         await client.transmit(types.note, "x" * client._channel.message_bytes_max, confirm=True)
     await client.transmit(types.note, "small", confirm=True)
     assert nats.count(types.note) == 1

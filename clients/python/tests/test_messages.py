@@ -131,13 +131,18 @@ async def test_equal_neurons_do_not_use_up_the_limit_of_types(client, types):
     await client.flush()
 
 
-async def test_an_oversized_message_does_not_block_later_ones(client, types):
+async def test_an_oversized_message_does_not_block_later_ones(client, remote, link, types):
     got = []
-    client.react(types.note, got.append)
-    await client.transmit(types.note, "x" * 4_000_000)
-    await client.transmit(types.note, "a\tb\n°")
+    await client.react(types.note, got.append).ready()
     with pytest.raises(RefusedError, match="4000002 bytes"):
-        await client.flush()
+        await remote.transmit(types.note, "x" * 4_000_000)
+    link.cut()
+    await until(lambda: not remote.is_connected)
+    await remote.transmit(types.note, "x" * 4_000_000)
+    await remote.transmit(types.note, "a\tb\n°")
+    link.is_up = True
+    with pytest.raises(RefusedError, match="4000002 bytes"):
+        await remote.flush()
     assert await until(lambda: got) == ["a\tb\n°"]
 
 

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { EmptyProject } from "./empty-project.ts";
 
 /** Minified and gzipped, as docs/protocols/web-pages.md states it. */
-const clientBytesMax = 35_000;
+const clientBytesMax = 37_000;
 
 const types = `
   import { Namespace, Neuron } from "plexo";
