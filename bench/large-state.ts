@@ -10,7 +10,7 @@ import { Programs } from "./large-state/programs.ts";
 import { machine } from "./machine.ts";
 import { amount } from "./report.ts";
 import { publishTable, tell } from "./results-file.ts";
-import { sideBySide } from "./side-by-side.ts";
+import { processesSideBySide } from "./side-by-side.ts";
 
 interface Comparison {
   readonly scene: Scene;
@@ -20,6 +20,8 @@ interface Comparison {
   readonly target: number;
   /** How often a round repeats the scene. */
   readonly countOf: (keyCount: number) => number;
+  /** The warm-up, in rounds. Code that runs once for each change needs thousands of them to be compiled. */
+  readonly warmUpRounds: number;
 }
 
 const change = {
@@ -27,6 +29,7 @@ const change = {
   peer: "Socket.IO",
   target: 1.3,
   countOf: () => 500,
+  warmUpRounds: 16,
 } as const;
 const comparisons: readonly Comparison[] = [
   { ...change, scene: "whole", title: "one change, `subscribe` to the whole state" },
@@ -37,6 +40,7 @@ const comparisons: readonly Comparison[] = [
     ours: ["plexo/client"],
     peer: "Socket.IO",
     target: 4,
+    warmUpRounds: 2,
     countOf: (keyCount) => 40_000 / keyCount,
   },
   {
@@ -45,6 +49,7 @@ const comparisons: readonly Comparison[] = [
     ours: ["HttpGateway"],
     peer: "Fastify",
     target: 2,
+    warmUpRounds: 2,
     countOf: (keyCount) => 40_000 / keyCount,
   },
 ];
@@ -67,18 +72,21 @@ await tell([{ title: "A large state", text }], { keeps: !isQuick && positionals.
 if (values.publish) await publishTable("large-state", text);
 
 async function rowsOf(comparison: Comparison, keyCount: number): Promise<string[]> {
-  const { scene, title, ours, peer, target, countOf } = comparison;
+  const { scene, title, ours, peer, target, countOf, warmUpRounds } = comparison;
   const count = Math.ceil(countOf(keyCount) / (isQuick ? 5 : 1));
   const all = [...ours, peer].map((library) => ({ library, programs: new Programs() }));
   try {
     await Promise.all(
-      all.map(({ library, programs }) => programs.start({ library, scene, keyCount })),
+      all.map(async ({ library, programs }) => {
+        await programs.start({ library, scene, keyCount });
+        await programs.measure(warmUpRounds * count);
+      }),
     );
     const rivals = all.map(({ library, programs }) => ({
       name: library,
       run: () => programs.measure(count),
     }));
-    const figures = await sideBySide(rivals, isQuick ? 3 : 7);
+    const figures = await processesSideBySide(rivals, isQuick ? 3 : 7);
     const usOf = (library: Library): number => figures.get(library)?.median ?? Number.NaN;
     return ours.map((library) => {
       const [us, peerUs] = [usOf(library), usOf(peer)];

@@ -7,6 +7,7 @@ import { createServer, type Server } from "node:http";
 import { Neuron, Plexus, type State } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
+import { meshUrl } from "../quickstart/cpu-time.ts";
 import type { Library, Scene } from "./job.ts";
 
 const schema = z.object({ tank: z.string(), celsius: z.number() });
@@ -34,7 +35,7 @@ export const servers: Readonly<Record<Library, Serve>> = {
     return (reading) => plexus.transmit(Temperature, reading);
   },
   async "a plexus"(port) {
-    const plexus = await Plexus.open(`pair://127.0.0.1:${port}?bind`);
+    const plexus = await Plexus.open(meshUrl(port));
     return (reading) => plexus.transmit(Temperature, reading);
   },
   async HttpGateway(port) {
@@ -83,7 +84,7 @@ export const readers: Readonly<Record<Library, Open>> = {
     return { size, close: () => client.close() };
   },
   async "a plexus"(port, scene, changed) {
-    const plexus = await Plexus.open(`pair://127.0.0.1:${port}`);
+    const plexus = await Plexus.open(meshUrl(port));
     const size = await follow(plexus.state(Temperature), scene, changed);
     return { size, close: () => plexus.close() };
   },
@@ -109,7 +110,7 @@ export const readers: Readonly<Record<Library, Open>> = {
 
 /** Reads a state as React does with `useSyncExternalStore`. @returns The number of keys. */
 async function follow(state: State<Reading>, scene: Scene, changed: Listener): Promise<number> {
-  if (scene === "whole") state.subscribe(({ fresh }) => changed(fresh));
+  if (scene === "whole") state.subscribe(({ entries, fresh }) => entries[0] && changed(fresh));
   else if (scene === "key") state.subscribe(() => changed((key) => state.entry(key)?.value));
   await state.ready;
   return state.size;
