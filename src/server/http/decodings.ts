@@ -3,12 +3,13 @@ import type { SchemaText } from "../../codec/schema.ts";
 import type { Decoded, ServedType } from "../catalog/served-type.ts";
 
 /** The writer's schema, or `subscribers` for a writer that leaves the type to them. */
-type DecodingRule = SchemaText | "subscribers" | undefined;
+export type DecodingRule = SchemaText | "subscribers" | undefined;
 
 interface Decoding {
   /** The schema or the subscribers' formats. The result holds until that changes. */
   readonly basis: object | undefined;
-  readonly result: Promise<Decoded | undefined>;
+  /** A promise only until it is known. */
+  result: Decoded | Promise<Decoded | undefined>;
 }
 
 /** Once results of this estimated size have been added, the table starts empty again. */
@@ -30,17 +31,33 @@ export class Decodings {
     rule: DecodingRule,
     isKept: boolean,
   ): Promise<Decoded | undefined> {
-    const basis = rule === "subscribers" ? type.readers() : rule;
+    const basis = basisOf(type, rule);
     const known = this.#byPayload.get(payload);
     if (known !== undefined && known.basis === basis) return await known.result;
     const result =
       rule === "subscribers" ? type.decodeAsSubscribers(payload) : type.decode(payload, rule);
-    this.#byPayload.set(payload, { basis, result });
+    const decoding: Decoding = { basis, result };
+    this.#byPayload.set(payload, decoding);
     const decoded = await result;
     // A failure need not last: the test of a pattern can time out.
-    if (isKept && decoded !== undefined) this.#charge(decoded);
-    else this.#byPayload.delete(payload);
+    if (isKept && decoded !== undefined) {
+      decoding.result = decoded;
+      this.#charge(decoded);
+    } else this.#byPayload.delete(payload);
     return decoded;
+  }
+
+  /** Like `decode` for the payload of a replica, but also undefined if that would have to wait. */
+  decodeNow(type: ServedType, payload: Uint8Array, rule: DecodingRule): Decoded | undefined {
+    const basis = basisOf(type, rule);
+    const known = this.#byPayload.get(payload);
+    if (known !== undefined && known.basis === basis)
+      return known.result instanceof Promise ? undefined : known.result;
+    const result = rule === "subscribers" ? undefined : type.decodeNow(payload, rule);
+    if (result === undefined) return undefined;
+    this.#byPayload.set(payload, { basis, result });
+    this.#charge(result);
+    return result;
   }
 
   #charge({ json, leaves }: Decoded): void {
@@ -50,4 +67,8 @@ export class Decodings {
     this.#byPayload = new WeakMap();
     this.#byteCount = 0;
   }
+}
+
+function basisOf(type: ServedType, rule: DecodingRule): Decoding["basis"] {
+  return rule === "subscribers" ? type.readers() : rule;
 }

@@ -1,8 +1,9 @@
 /** State, event streams and metrics over HTTP. */
 import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
+import { Values } from "../../../src/server/http/values.ts";
 import { Bubble, brewery, openSite, Pour, reading, Temperature } from "./site.ts";
 
 const samplesIn = ({ text }) => text.split("\n").filter((line) => line.startsWith("plexo_value"));
@@ -119,6 +120,44 @@ test("a value that fits no schema is reported as unreadable, in place of the one
     `plexo_value_stale{${labels},key="A"} 1`,
     "plexo_value_series_omitted 0",
   ]);
+});
+
+test("the list has a key that has taken another's place since the last request", async () => {
+  const { program, call } = await openSite();
+  const keys = async () =>
+    (await call(`/state/${Temperature.name}`)).json.entries?.map(({ key }) => key);
+  for (const tank of ["C", "B"]) await program.transmit(Temperature, { tank, degrees: 1 });
+  await expect.poll(keys).toEqual(["B", "C"]);
+  program.withdraw(Temperature, "C");
+  await program.transmit(Temperature, { tank: "A", degrees: 1 });
+  await expect.poll(async () => (await call(`/state/${Temperature.name}/A`)).status).toBe(200);
+  expect(await keys()).toEqual(["A", "B"]);
+});
+
+test("a read weighs only the keys that have several values or a doubt", async () => {
+  const Cool = new Neuron(
+    "Temperature",
+    brewery,
+    jsonCodec(reading().refine(({ degrees }) => degrees < 30)),
+    { keep: "tank" },
+  );
+  const { program, join, call } = await openSite({ types: [Cool] });
+  const probe = await join("probe");
+  const read = async () => (await call(`/state/${Temperature.name}`)).json;
+  for (const tank of ["A", "B", "C"]) await program.transmit(Temperature, { tank, degrees: 1 });
+  await probe.transmit(Temperature, { tank: "B", degrees: 2 });
+  await expect.poll(async () => (await read()).entries[1]?.value.degrees).toBe(2);
+  await program.transmit(Temperature, { tank: "C", degrees: 99 });
+  await expect.poll(read).toMatchObject({ unreadableKeys: ["C"] });
+  await program.transmit(Temperature, { tank: "A", degrees: 3 });
+
+  const readLater = vi.spyOn(Values.prototype, "readLater");
+  onTestFinished(() => readLater.mockRestore());
+  await expect.poll(read).toMatchObject({
+    entries: [{ value: { degrees: 3 }, units: { degrees: "°C" } }, { value: { degrees: 2 } }],
+    unreadableKeys: ["C"],
+  });
+  expect(new Set(readLater.mock.calls.map(([, { key }]) => key))).toEqual(new Set(["B", "C"]));
 });
 
 test("series beyond the limit are counted", async () => {
