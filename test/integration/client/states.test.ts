@@ -124,6 +124,21 @@ test.each<[string, Line, number | undefined]>([
   expect([tanks.fresh("A")?.celsius, tanks.fresh("C")?.celsius]).toEqual([celsius, 5]);
 });
 
+test("a handler's snapshot has no delay that another reader has just seen", async () => {
+  const { client, tanks, send } = await start();
+  const block = stopClock();
+  const reasonOfA = () => tanks.getSnapshot().entry("A")?.stale?.reason;
+  const [inside, outside] = [[], []] as [unknown[], unknown[]];
+  client.react(Tick, () => {
+    inside.push(reasonOfA());
+    block(1_000);
+  });
+  await send(...ticks(8), entry("A", 30));
+  await until(() => outside.push(reasonOfA()) > 0 && inside.length === 8);
+  expect(outside).toContain("delayed");
+  expect(inside).toEqual(Array(8).fill(undefined));
+});
+
 test("an overdue repeat of a value leaves its key fresh", async () => {
   const { client, tanks, send } = await start();
   const block = stopClock();
