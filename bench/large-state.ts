@@ -5,7 +5,7 @@
  * `--publish` also replaces the table in bench/RESULTS.md.
  */
 import { parseArgs } from "node:util";
-import type { Library, Scene } from "./large-state/job.ts";
+import { type Library, largeStateTitle, type Scene } from "./large-state/job.ts";
 import { Programs } from "./large-state/programs.ts";
 import { machine } from "./machine.ts";
 import { amount } from "./report.ts";
@@ -68,7 +68,7 @@ for (const comparison of comparisons) {
   for (const keyCount of [1_000, 10_000]) lines.push(...(await rowsOf(comparison, keyCount)));
 }
 const text = [...lines, "", `Measured on ${machine}.`].join("\n");
-await tell([{ title: "A large state", text }], { keeps: !isQuick && positionals.length === 0 });
+await tell([{ title: largeStateTitle, text }], { keeps: !isQuick && positionals.length === 0 });
 if (values.publish) await publishTable("large-state", text);
 
 async function rowsOf(comparison: Comparison, keyCount: number): Promise<string[]> {

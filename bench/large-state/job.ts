@@ -1,4 +1,6 @@
-/** What the benchmark tells its processes. */
+/** The title of the results, and what the benchmark tells its processes. */
+
+export const largeStateTitle = "A large state";
 
 export type Library = "plexo/client" | "a plexus" | "Socket.IO" | "HttpGateway" | "Fastify";
 

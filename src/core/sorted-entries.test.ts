@@ -5,7 +5,7 @@ const keyOf = (number) => `${(number * 7_919) % 1_009}`;
 
 test("a list agrees with a Map while it grows, changes and shrinks, and its earlier versions stay", () => {
   let list = SortedEntries.of([]);
-  const model = new Map();
+  const model = new Map<string, object>();
   const versions = [];
   for (let step = 0; step < 3 * 1_009; step++) {
     const key = keyOf(step);
