@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- python-client`: messages and requests between two Python programs, with
- * plexo_connect, nats-py and pyplexo. With `--quick` the runs are short, and the result is not saved.
- * `--publish` also replaces the table in bench/RESULTS.md.
+ * plexo_connect, nats-py and pyplexo, and the CPU time of nested JSON (Linux). With `--quick` the runs are
+ * short, and the result is not saved. `--publish` also replaces the tables in bench/RESULTS.md.
  */
 import { delimiter } from "node:path";
 import process from "node:process";
@@ -14,6 +14,7 @@ import { run } from "../test/support/set-up/process.ts";
 import { pythonClientEnv, setUpPythonClient } from "../test/support/set-up/python-client.ts";
 import { machine } from "./machine.ts";
 import type { Job } from "./pair/job.ts";
+import { nestedTable } from "./python-client/nested.ts";
 import { startServe } from "./python-client/serve.ts";
 import { pythonClientTable, pythonClientTitle } from "./python-client/table.ts";
 import { publishTable, tell } from "./results-file.ts";
@@ -66,7 +67,12 @@ const requestUs = await processesSideBySide(
   })),
   rounds,
 );
-const text = `${pythonClientTable(rates, requestUs)}\n\n${client.description}, nats-server ${nats.version}.`;
+const tables = [pythonClientTable(rates, requestUs)];
+if (process.platform === "linux") {
+  const ours = { python: client.python, server: serve };
+  tables.push(await nestedTable(ours, { python: natsPy.python, server: natsServer }, isQuick));
+}
+const text = `${tables.join("\n\n")}\n\n${client.description}, nats-server ${nats.version}.`;
 await tell([{ title: pythonClientTitle, text }], { keeps: !isQuick });
 if (values.publish) await publishTable("python-client", text);
 

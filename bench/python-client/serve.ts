@@ -5,6 +5,7 @@ import { createInterface } from "node:readline";
 import { endWithUs } from "../../test/support/end-with-us.ts";
 
 interface Serve extends AsyncDisposable {
+  readonly pid: number | undefined;
   readonly port: number;
   readonly token: string;
 }
@@ -21,6 +22,7 @@ export async function startServe(): Promise<Serve> {
   if (first.done) throw new Error("plexo serve has ended before it printed its address");
   const { port, hash } = new URL(first.value);
   return {
+    pid: child.pid,
     port: Number(port),
     token: hash.replace("#token=", ""),
     async [Symbol.asyncDispose]() {

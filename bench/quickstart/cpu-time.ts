@@ -83,7 +83,7 @@ async function cpuUsAfter({ programs, serverPid }: Running, load: Load): Promise
 }
 
 /** The total of a process, in `stat`, has steps of 10 ms. */
-function threadTimesUsOf(pid: number): number[] {
+export function threadTimesUsOf(pid: number): number[] {
   return readdirSync(`/proc/${pid}/task`).map((thread) => {
     const [runNs] = readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8").split(" ");
     return Number(runNs) / 1_000;
