@@ -16,6 +16,7 @@ from pydantic import (
     BeforeValidator,
     Field,
     PlainSerializer,
+    RootModel,
     SecretStr,
     create_model,
 )
@@ -79,6 +80,9 @@ def neuron_of(annotation, default=..., **options):
         (float | None, math.nan, "/field: JSON has no number nan"),
         (list[float], [1, -math.inf], "/field/1: JSON has no number"),
         (Any, {"a": math.nan}, "/field/a: JSON has no number"),
+        (list[Probe], [Probe(), Probe(depth=math.inf)], "at /field/1/depth: JSON has no"),
+        (RootModel[list[float]], RootModel[list[float]]([math.nan]), "at /field/0: JSON has no"),
+        (LooseProbe, LooseProbe(more=[math.nan]), "at /field/more/0: JSON has no"),
         (int, 2**53, "/field: JavaScript rounds"),
         (list[int], [1, -(2**53)], "/field/1: JavaScript rounds"),
         (Any, [2**64], "/field/0: JavaScript rounds"),

@@ -6,6 +6,7 @@ pydantic writes them as the declared class, which drops their own fields, units 
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import is_dataclass
+from types import NoneType
 from typing import Any
 
 from pydantic import BaseModel
@@ -24,6 +25,8 @@ class _Declared:
 
     def __init__(self) -> None:
         self.classes: set[type] = set()
+        # A value of exactly one of these classes is right, and holds no models.
+        self.leaves: set[type] = set()
         self.members: dict[object, _Declared] = {}
         # A recursive type reads this before it is known.
         self.may_hold_models = True
@@ -35,29 +38,41 @@ class ClassCheck:
     def __init__(self, core_schema: Any) -> None:
         self._definitions = {each["ref"]: each for each in core_schema.get("definitions", ())}
         self._known: dict[frozenset[int], _Declared] = {}
-        self._nested: dict[type, dict[str, _Declared]] = {}
+        self._nested: dict[type, dict[str, _Declared]] = {object: {}}
         self._root = self._declared_in(core_schema)
+        for each in self._known.values():
+            each.leaves = {NoneType, *(cls for cls in each.classes if not self._nested[cls])}
 
     def check(self, value: object) -> None:
         if self._root.may_hold_models:
-            self._check(value, self._root, "")
+            self._check(value, self._root)
 
-    def _check(self, value: object, declared: _Declared, pointer: str) -> None:
+    def _check(self, value: object, declared: _Declared) -> None:
         cls: type = type(value)
         if cls not in declared.classes:
             if not declared.classes or not (isinstance(value, BaseModel) or is_dataclass(value)):
-                self._check_members(value, declared, pointer)
+                self._check_members(value, declared)
                 return
-            cls = _declared_base(value, declared.classes, pointer)
-        for name, inner in self._nested.get(cls, {}).items():
-            self._check(getattr(value, name, None), inner, f"{pointer}/{name}")
+            cls = _declared_base(value, declared.classes)
+        for name, inner in self._nested[cls].items():
+            member = getattr(value, name, None)
+            if type(member) not in inner.leaves:
+                try:
+                    self._check(member, inner)
+                except FieldError as error:
+                    error.move_into(name)
+                    raise
 
-    def _check_members(self, value: object, declared: _Declared, pointer: str) -> None:
+    def _check_members(self, value: object, declared: _Declared) -> None:
         usual = declared.members.get(_VALUES if isinstance(value, Mapping) else _ITEMS)
         for step, member in members_of(value):
             inner = declared.members.get(step, usual)
-            if inner is not None and inner.may_hold_models:
-                self._check(member, inner, f"{pointer}/{step}")
+            if inner is not None and inner.may_hold_models and type(member) not in inner.leaves:
+                try:
+                    self._check(member, inner)
+                except FieldError as error:
+                    error.move_into(step)
+                    raise
 
     def _declared_in(self, schemas: Any) -> _Declared:
         choices = list(self._choices_in(schemas, set()))
@@ -134,16 +149,16 @@ def _fields_in(schema: Any) -> dict[str, Any]:
     return fields if isinstance(fields, dict) else {each["name"]: each for each in fields}
 
 
-def _declared_base(value: object, declared: set[type], pointer: str) -> type:
+def _declared_base(value: object, declared: set[type]) -> type:
     """Return the class as which pydantic writes the value, unless that is a base class."""
     given: type = type(value)
     base = next((each for each in given.__mro__ if each in declared), None)
     if base is None:
         expected = " or ".join(sorted(each.__name__ for each in declared))
-        raise FieldError(pointer, f"it must be a {expected}, not a {given.__name__}")
+        raise FieldError("", f"it must be a {expected}, not a {given.__name__}")
     # pydantic implements `Page[int]` as a subclass of `Page`.
     origin = getattr(given, "__pydantic_generic_metadata__", {}).get("origin")
     if base not in (object, origin):
         reason = f"{given.__name__} would arrive as its base class {base.__name__}"
-        raise FieldError(pointer, f"{reason}; declare a union, or give it its own neuron")
+        raise FieldError("", f"{reason}; declare a union, or give it its own neuron")
     return base

@@ -12,7 +12,7 @@ from decimal import Decimal
 from functools import cached_property
 from typing import Any, Generic, TypeVar
 
-from pydantic import BaseModel, RootModel, TypeAdapter, ValidationError
+from pydantic import BaseModel, TypeAdapter, ValidationError
 from pydantic_core import PydanticSerializationError, from_json, to_json
 
 from ._budget import VALUES_MAX, check_values, failing_fast
@@ -31,6 +31,9 @@ logger = logging.getLogger("plexo_connect")
 _SMALL_BYTES_MAX = 4096
 # pydantic can only list all errors at once, with about a kilobyte for each.
 _LISTED_ERRORS_MAX = 100_000
+
+_SCALARS = (str, int, float, datetime)
+_ALWAYS_VALID = frozenset({str, int, bool})
 
 # Walking a value in Python is slow, so these tests of its JSON decide whether that is necessary.
 # They look at the text's shape, in which every digit is 0, and may also match inside strings.
@@ -175,7 +178,7 @@ class JsonCodec(Generic[T]):
             _check_integers(from_json(full), "", _is_safe)
         # pydantic writes null for NaN and for an unset field.
         is_doubtful = "null" in shape or _has_nonfinite(shape) or _find_naive_time(shape)
-        if is_doubtful and (unset := _inspect(value, "")):
+        if is_doubtful and (unset := _inspect(value)):
             return self._write_any(value, unset)
         return full
 
@@ -200,7 +203,7 @@ class JsonCodec(Generic[T]):
             if _LONG_INTEGER in shape:
                 _check_integers(from_json(data), "", _is_double)
             if _has_nonfinite(shape) or (self._has_times and _find_naive_time(shape)):
-                _inspect(value, "")
+                _inspect(value)
         except ValueError as cause:
             raise refusal_of("payload", cause) from cause
         return value
@@ -242,30 +245,40 @@ def _check_integers(data: object, pointer: str, fits: Callable[[int], bool]) -> 
         _check_integers(member, f"{pointer}/{name}", fits)
 
 
-def _inspect(value: object, pointer: str) -> dict[Any, Any]:
+def _inspect(value: object) -> dict[Any, Any]:
     """Refuse NaN, infinity and naive times, and return the unset fields as pydantic's `exclude`.
 
     Only fields that default to None count. The reader may lack another default, so it is sent.
     """
-    if value is None or isinstance(value, (str, int)):
+    given = None
+    if type(value) is list:
+        # The tests below are slow when they fail.
+        pass
+    elif isinstance(value, BaseModel):
+        if value.__pydantic_root_model__:
+            return _inspect(value.__dict__["root"])
+        given = value.__pydantic_fields_set__
+    elif isinstance(value, float) and not math.isfinite(value):
+        raise FieldError("", f"JSON has no number {value}")
+    elif isinstance(value, datetime) and value.utcoffset() is None:
+        raise FieldError("", "the time has no time zone; use datetime.now(UTC)")
+    elif isinstance(value, _SCALARS):
         return {}
-    if isinstance(value, float):
-        if not math.isfinite(value):
-            raise FieldError(pointer, f"JSON has no number {value}")
-        return {}
-    if isinstance(value, datetime):
-        if value.utcoffset() is None:
-            raise FieldError(pointer, "the time has no time zone; use datetime.now(UTC)")
-        return {}
-    if isinstance(value, RootModel):
-        return _inspect(value.root, pointer)
-    given = value.model_fields_set if isinstance(value, BaseModel) else None
     unset: dict[Any, Any] = {}
     for name, member in members_of(value):
-        if not isinstance(name, str):
-            _inspect(name, pointer)
-        if member is None and given is not None and name not in given:
-            unset[name] = True
-        elif inner := _inspect(member, f"{pointer}/{name}"):
-            unset[name] = inner
+        if type(name) not in _ALWAYS_VALID:
+            _inspect(name)
+        # A call for each of these would take most of the time.
+        if type(member) in _ALWAYS_VALID or (type(member) is float and math.isfinite(member)):
+            continue
+        if member is None:
+            if given is not None and name not in given:
+                unset[name] = True
+            continue
+        try:
+            if inner := _inspect(member):
+                unset[name] = inner
+        except FieldError as error:
+            error.move_into(name)
+            raise
     return unset

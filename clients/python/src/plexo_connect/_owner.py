@@ -47,6 +47,7 @@ class OwnerSchema:
 
     def __init__(self, schema: dict[str, Any], of_model: dict[str, Any]) -> None:
         self._root = schema
+        self._targets: dict[str, object] = {}
         self._flags = [re.NOFLAG] if _has_hint(schema, NO_FLAGS) else [re.NOFLAG, re.IGNORECASE]
         self._has_own_rules = bool(Counter(_rules_in(schema)) - Counter(_rules_in(of_model)))
 
@@ -178,7 +179,13 @@ class OwnerSchema:
         """Follow a reference. One that is no pointer into this schema gives None."""
         if not isinstance(schema, dict) or "$ref" not in schema:
             return schema
-        start, *steps = unquote(schema["$ref"]).split("/")
+        reference = schema["$ref"]
+        if reference not in self._targets:
+            self._targets[reference] = self._target_of(reference)
+        return self._targets[reference]
+
+    def _target_of(self, reference: str) -> object:
+        start, *steps = unquote(reference).split("/")
         target: object = self._root if start == "#" else None
         for step in steps:
             members = {str(name): member for name, member in members_of(target)}
