@@ -9,9 +9,11 @@
  * - The errors of its reconnects: no incident says why the client stays offline.
  * - Counting buffered bytes: the warning at exit misses long messages.
  * - Sending and reading raw bytes: short messages are slower.
+ * - Corking the socket: requests and replies take more system calls.
  */
 import type { NatsConnection } from "@nats-io/transport-node";
 import type { ReceivedMessage } from "./headers.ts";
+import type { BatchedSocket } from "./write-batch.ts";
 
 interface Handle {
   ref(): unknown;
@@ -31,7 +33,7 @@ interface SubscriptionInternals {
 interface ConnectionInternals {
   readonly protocol?: {
     readonly transport?: {
-      readonly socket?: Handle & { readonly bytesRead?: number; readonly writableLength?: number };
+      readonly socket?: Handle & BatchedSocket & { readonly bytesRead?: number };
       send?: (bytes: Uint8Array) => void;
       discard?(): void;
     };
@@ -76,6 +78,10 @@ export function watchFailedAttempts(
 export function bufferedBytesOf(connection: NatsConnection): number {
   const { protocol } = connection as unknown as ConnectionInternals;
   return (protocol?.outbound?.size?.() ?? 0) + (protocol?.transport?.socket?.writableLength ?? 0);
+}
+
+export function socketOf(connection: NatsConnection): BatchedSocket | undefined {
+  return (connection as unknown as ConnectionInternals).protocol?.transport?.socket;
 }
 
 /** Forgets the unanswered PINGs but one, if `isExcused` says so of the bytes received so far. */

@@ -7,6 +7,7 @@ import {
   holdProcess,
   interceptParser,
   rawSenderOf,
+  socketOf,
 } from "../../../src/ganglion/nats/library-internals.ts";
 import { startServer } from "./server.ts";
 
@@ -15,6 +16,7 @@ test("a connection can send and read raw bytes, and need not keep the process al
   const connection = await connect({ servers: server.address });
   onTestFinished(() => connection.close());
   expect(rawSenderOf(connection)).toBeDefined();
+  expect(socketOf(connection)).toHaveProperty("writableCorked", 0);
   // A server may send another INFO after the PONG that ends the handshake.
   await connection.flush();
   let readCount = 0;
