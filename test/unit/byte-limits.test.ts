@@ -247,7 +247,8 @@ test("the look-ahead of play", async () => {
     { kind: "type" },
   ]);
   const played = [];
-  for await (const event of withTypesFirst(events)) played.push(events.indexOf(event));
+  for await (const batch of withTypesFirst([events.slice(0, 3), events.slice(3)]))
+    played.push(...batch.map((event) => events.indexOf(event)));
   // A description overtakes only a message that fits.
   expect(played).toEqual([1, 0, 2, 3, 5, 4, 6, 7]);
 });

@@ -1,9 +1,12 @@
 /** Formats the messages and status changes that `plexo echo` and `plexo play` print. */
 import type { MessageEvent, StatusEvent } from "plexo/monitor";
 import type { Decoder } from "plexo/schemas";
+import { IsoTimes } from "../../util/text/iso-time.ts";
 import { onOneLine } from "../../util/text/one-line.ts";
 import { codecNameOf } from "../payload/payload-text.ts";
-import { printPayload } from "../payload/print-payload.ts";
+import { printPayload, quoted } from "../payload/print-payload.ts";
+
+const isoTimes = new IsoTimes("T");
 
 /** Returns one line of JSON. `plexo help echo` describes its members. */
 export function messageAsJson(event: MessageEvent, decoder?: Decoder): string {
@@ -12,9 +15,9 @@ export function messageAsJson(event: MessageEvent, decoder?: Decoder): string {
   const idMember = id === undefined ? "" : `"id":"${id}",`;
   const times = timeMember("sentAt", event.sentAtMs) + timeMember("storedAt", event.storedAtMs);
   // A topic that a pattern matched may contain any characters.
-  const topicText = onOneLine(JSON.stringify(topic));
+  const topicText = quoted(topic);
   const payloadMembers = printPayload(codecNameOf(topic), event.payload, decoder);
-  return `{"time":"${new Date(event.timeMs).toISOString()}","topic":${topicText},${idMember}${times}${letterMember(event)}${keptMembers(event)}${orderMember(event)}${payloadMembers}}`;
+  return `{"time":"${isoTimes.format(event.timeMs)}Z","topic":${topicText},${idMember}${times}${letterMember(event)}${keptMembers(event)}${orderMember(event)}${payloadMembers}}`;
 }
 
 export function statusAsJson(status: StatusEvent): string {
@@ -63,8 +66,7 @@ function stalenessOf({
 }
 
 function keptMembers({ key, stale, isStored, sender, senderName }: MessageEvent): string {
-  if (stale === undefined)
-    return key === undefined ? "" : `"key":${onOneLine(JSON.stringify(key))},`;
+  if (stale === undefined) return key === undefined ? "" : `"key":${quoted(key)},`;
   const staleness = { reason: stale.reason, since: new Date(stale.sinceMs) };
   const text = JSON.stringify({ key, stale: staleness, isStored, sender, senderName });
   return `${onOneLine(text.slice(1, -1))},`;
@@ -77,7 +79,7 @@ function letterMember({ deadLetter }: MessageEvent): string {
 }
 
 function orderMember({ olderThan }: MessageEvent): string {
-  return olderThan === undefined ? "" : `"olderThan":${onOneLine(JSON.stringify(olderThan))},`;
+  return olderThan === undefined ? "" : `"olderThan":${quoted(olderThan)},`;
 }
 
 function timeMember(name: string, timeMs: number | undefined): string {

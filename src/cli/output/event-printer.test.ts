@@ -49,3 +49,12 @@ test("a superseded value is not called withdrawn", async () => {
   for (const event of [status, { ...status, isSuperseded: true }]) await printer.print(event);
   expect(await lines()).toMatchObject([{ event: "withdrawn" }, { event: "superseded" }]);
 });
+
+test("a status on standard error follows the messages before it", async () => {
+  const stream = new PassThrough({ encoding: "utf8" });
+  const notify = (line) => stream.write(`${line}\n`);
+  const printer = new EventPrinter({ output: new LineOutput(stream), notify, isLive: false });
+  await printer.print(messageOf(whole, 7));
+  await printer.print({ ...about, kind: "status", status: "withdrawn" });
+  expect(readBufferedText(stream)).toMatch(/"value":7.*\n.*was withdrawn\n$/);
+});

@@ -35,13 +35,13 @@ export class EventPrinter {
 
   /** @returns A promise if the caller must wait before the next event. */
   print(event: MonitorEvent): Promise<void> | undefined {
-    const { output, notify, printsStatuses } = this.#options;
+    const { output, printsStatuses } = this.#options;
     if (event.kind === "message") return this.#printMessage(event);
     if (event.kind === "program") evictOldest(this.#names.set(event.id, event.name), rememberedMax);
     else if (event.kind === "status") {
       const status = { ...event, senderName: event.senderName ?? this.#names.get(event.sender) };
       if (printsStatuses === true) return output.write(statusAsJson(status));
-      notify(statusAsText(status));
+      this.#notify(statusAsText(status));
     }
     return undefined;
   }
@@ -78,7 +78,13 @@ export class EventPrinter {
 
   #reportUndecoded(topic: string, why: string): void {
     if (!this.#repeats.isNew("undecoded", topic)) return;
-    this.#options.notify(`${topic} is printed as bytes: ${why}`);
+    this.#notify(`${topic} is printed as bytes: ${why}`);
+  }
+
+  /** A terminal shows both streams, so the earlier lines go first. */
+  #notify(line: string): void {
+    this.#options.output.flush();
+    this.#options.notify(line);
   }
 }
 

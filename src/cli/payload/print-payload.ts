@@ -80,6 +80,8 @@ function unlessMalformed(read: () => string): string | undefined {
 /** In JSON, line breaks and tabs can only be white space between values, which is removed. */
 function jsonLineOf({ toJson }: Decoder, bytes: Uint8Array): string {
   const json = toJson(bytes).trim();
+  // One simple search spares most payloads both replacements.
+  if (!/[^ -~]/.test(json)) return json;
   return onOneLine(json.replace(/[\t\n\r][\t\n\r ]*/g, ""));
 }
 
@@ -87,6 +89,7 @@ function hexOf(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex");
 }
 
-function quoted(text: string): string {
-  return onOneLine(JSON.stringify(text));
+/** Returns a JSON string that is safe on a terminal. */
+export function quoted(text: string): string {
+  return /^[\w.-]*$/.test(text) ? `"${text}"` : onOneLine(JSON.stringify(text));
 }

@@ -11,6 +11,7 @@
 import type { SchemaText } from "../../codec/schema.ts";
 import { idOfSchema } from "../../core/schema-identity.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { obtain } from "../../util/collections/obtain.ts";
 import type { MessageEvent, MonitorEvent } from "../monitor/events.ts";
 import { keyOfSource, SenderSchemas, type Source } from "../monitor/sender-schemas.ts";
 import { type SchemaGap, SchemaGaps } from "./schema-gaps.ts";
@@ -88,13 +89,17 @@ export class RecordedSchemas {
   #readAhead(events: readonly (MonitorEvent | Mark)[]): Pick<Held<unknown>, "awaited" | "gaps"> {
     const awaited: Source[] = [];
     const gaps: SchemaGap[] = [];
+    // The senders of each topic that this batch has awaited. It spares each message a new key.
+    const seen = new Map<string, Set<string | undefined>>();
     for (const event of events) {
       if (event.kind === "type") {
         this.#first.addFirst(event);
         const gap = this.#gaps.add(event);
         if (gap !== undefined) gaps.push(gap);
       }
-      if (!isUndecided(event) || this.#first.isFinal(event)) continue;
+      if (!isUndecided(event) || seen.get(event.topic)?.has(event.sender)) continue;
+      if (this.#first.isFinal(event)) continue;
+      obtain(seen, event.topic, () => new Set()).add(event.sender);
       const key = keyOfSource(event);
       if (!this.#awaited.has(key)) awaited.push({ topic: event.topic, sender: event.sender });
       this.#awaited.add(key);

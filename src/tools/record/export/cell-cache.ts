@@ -1,12 +1,14 @@
 /** Remembers the cells of recent payloads. A sensor repeats its values, and decoding costs most. */
+import { isSameBytes } from "../../../util/collections/same-bytes.ts";
 import type { Cell } from "./row.ts";
 import type { Reader } from "./table.ts";
 
-/** A new payload replaces the one in its slot. */
+/** A payload replaces the one in its slot when it repeats, because storing costs as much as decoding. */
 const slotCount = 4_096;
 const payloadBytesMax = 512;
 
 interface Slot {
+  readonly hash: number;
   readonly reader: Reader;
   readonly bytes: Uint8Array;
   readonly cells: readonly Cell[];
@@ -14,6 +16,8 @@ interface Slot {
 
 export class CellCache {
   readonly #slots: (Slot | undefined)[] = Array.from({ length: slotCount });
+  /** For each slot, the hash of the last payload that was decoded. */
+  readonly #hashes = new Int32Array(slotCount);
 
   /** Returns what `reader.decode` returns. */
   cellsOf(reader: Reader, payload: Uint8Array): readonly Cell[] {
@@ -23,13 +27,12 @@ export class CellCache {
     for (let at = 0; at < length; at += 1) hash = Math.imul(hash ^ (payload[at] ?? 0), 0x1000193);
     const index = (hash ^ (hash >>> 15)) & (slotCount - 1);
     const slot = this.#slots[index];
-    const bytes = slot?.bytes.length === length ? slot.bytes : new Uint8Array(length);
-    let isSame = slot?.reader === reader && bytes === slot.bytes;
-    for (let at = 0; isSame && at < length; at += 1) isSame = bytes[at] === payload[at];
-    if (isSame && slot !== undefined) return slot.cells;
+    if (slot?.hash === hash && slot.reader === reader && isSameBytes(slot.bytes, payload))
+      return slot.cells;
     const cells = reader.decode(payload);
-    bytes.set(payload);
-    this.#slots[index] = { reader, bytes, cells };
+    if (this.#hashes[index] === hash)
+      this.#slots[index] = { hash, reader, bytes: new Uint8Array(payload), cells };
+    this.#hashes[index] = hash;
     return cells;
   }
 }

@@ -3,6 +3,7 @@
 import { checkDestinations, type StagedFile, Staging } from "../../../io/staging.ts";
 import { hasFunctions, wrongArgument } from "../../../util/checks/arguments.ts";
 import { UsageError } from "../../../util/errors.ts";
+import { IsoTimes } from "../../../util/text/iso-time.ts";
 import type { Span } from "../file/periods.ts";
 import { RecordedSchemas } from "../recorded-schemas.ts";
 import { Catalog } from "./catalog.ts";
@@ -171,14 +172,18 @@ const formulaStart = /^(?!-\d+$)\s*[-=+@＝＋－＠]/;
 /** Read with the wrong separator, a cell also starts within a text. A negative number is harmless. */
 const innerFormulaStart = /[,;|\t\r\n](?="*(?:[=+@]|-(?![\d.]+(?:e[-+]\d+)?(?:[,;|\]}\r\n]|$))))/g;
 
+/** Most texts have no character that needs a second look. */
+const plainText = /^\w[\w .:/-]*$/;
+
 /** Writes a table as CSV: RFC 4180, in UTF-8 with the byte order mark that Excel needs. */
 async function writeCsv(sheet: Sheet, file: StagedFile, settings: Settings): Promise<void> {
   const { separator, decimalComma } = settings;
   const utf8 = new TextEncoder();
+  const times = new IsoTimes(" ");
   const decimal = (text: string): string => (decimalComma ? text.replace(".", ",") : text);
   const textOf = (cell: Cell, column: number): string => {
     if (typeof cell === "string") return quoted(cell);
-    if (typeof cell === "number") return decimal(column === 0 ? timeOf(cell) : String(cell));
+    if (typeof cell === "number") return decimal(column === 0 ? times.format(cell) : String(cell));
     return cell === null ? "" : cell ? "TRUE" : "FALSE";
   };
   let text = `\ufeff${sheet.headings.map(quoted).join(separator)}\r\n`;
@@ -191,11 +196,8 @@ async function writeCsv(sheet: Sheet, file: StagedFile, settings: Settings): Pro
   await file.append(utf8.encode(text));
 }
 
-function timeOf(clockMs: number): string {
-  return new Date(clockMs).toISOString().slice(0, -1).replace("T", " ");
-}
-
 function quoted(text: string): string {
+  if (plainText.test(text)) return `"${text}"`;
   // Some readers skip a NUL, and would then find a formula behind it.
   const inert = text.replaceAll("\0", "\ufffd").replace(innerFormulaStart, "$&'");
   return `"${formulaStart.test(inert) ? "'" : ""}${inert.replaceAll('"', '""')}"`;
