@@ -6,7 +6,7 @@ import type { StagedFile } from "../../../io/staging.ts";
 import type { Row } from "./row.ts";
 
 /** Larger buffers cost more time in garbage collection than they save. */
-const bufferedLengthMax = 2 ** 20;
+const bufferedLengthMax = 2 ** 17;
 
 interface Block {
   readonly offset: number;
