@@ -34,7 +34,7 @@ export class Team implements Disposable {
   }
 
   /** Returns the CPU time of the programs and their server, in microseconds for each of `count`. */
-  async run<Load extends { readonly count: number }>(load: Load): Promise<number> {
+  async run(load: { readonly count: number }): Promise<number> {
     const beforeUs = this.#cpuUs();
     for (const { child } of this.#members) child.stdin.write(`${JSON.stringify(load)}\n`);
     await Promise.all(this.#members.map(replyOf));

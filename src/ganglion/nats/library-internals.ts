@@ -12,8 +12,8 @@
  * - Corking the socket: requests and replies take more system calls.
  */
 import type { NatsConnection } from "@nats-io/transport-node";
+import type { BatchedSocket } from "../../io/write-batch.ts";
 import type { ReceivedMessage } from "./headers.ts";
-import type { BatchedSocket } from "./write-batch.ts";
 
 interface Handle {
   ref(): unknown;

@@ -1,8 +1,7 @@
 /**
- * Joins the socket writes of one tick. The client library writes in a microtask, and before each
- * batch of `ShortMessageWriter`, so each reply and each part of a stream would cost two system calls.
+ * Joins the writes of one tick on a socket that a library owns. The NATS client library writes in a
+ * microtask, so each reply and each part of a stream would cost a system call of its own.
  */
-import { nextTick } from "node:process";
 import type { Writable } from "node:stream";
 
 export type BatchedSocket = Pick<Writable, "cork" | "uncork" | "writableLength">;
@@ -26,7 +25,7 @@ export class WriteBatch {
     if (this.#corked !== undefined || socket.writableLength >= batchBytesMax) return;
     this.#corked = socket;
     socket.cork();
-    nextTick(() => this.end());
+    process.nextTick(() => this.end());
   }
 
   end(): void {

@@ -1,6 +1,6 @@
 import { Writable } from "node:stream";
 import { expect, test } from "vitest";
-import { turn } from "../../testing/until.ts";
+import { turn } from "../testing/until.ts";
 import { WriteBatch } from "./write-batch.ts";
 
 function openSocket(): { readonly socket: Writable; readonly writes: string[] } {
