@@ -5,7 +5,8 @@ import { createInterface } from "node:readline";
 import { endWithUs } from "../../test/support/end-with-us.ts";
 
 interface Serve extends AsyncDisposable {
-  readonly pid: number | undefined;
+  readonly url: string;
+  readonly pid: number;
   readonly port: number;
   readonly token: string;
 }
@@ -22,7 +23,8 @@ export async function startServe(): Promise<Serve> {
   if (first.done) throw new Error("plexo serve has ended before it printed its address");
   const { port, hash } = new URL(first.value);
   return {
-    pid: child.pid,
+    url,
+    pid: child.pid ?? 0,
     port: Number(port),
     token: hash.replace("#token=", ""),
     async [Symbol.asyncDispose]() {
