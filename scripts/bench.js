@@ -33,6 +33,9 @@ const mainParts = {
 const others = {
   curve: { about: "an encrypted pair beside libzmq's" },
   nats: { about: "nats-server with plexo and with nats.js alone" },
+  "nats-requests": {
+    about: "the CPU time of requests and streamed replies, beside nats.js (Linux)",
+  },
   workers: { about: "a JetStream worker that publishes a result for each job, beside nats.js" },
   fleet: { about: "what nats-server delivers to 10, 100 and 1,000 programs, beside nats.js" },
   mqtt: { about: "mosquitto with plexo and with MQTT.js alone" },
@@ -43,6 +46,11 @@ const others = {
   },
   "client-payloads": {
     about: "the CPU time of binary payloads and requests through clients, beside Socket.IO (Linux)",
+    needsRivals: true,
+  },
+  "large-state": {
+    about:
+      "a change, a snapshot and GET /state with up to 10,000 keys, beside Socket.IO and Fastify",
     needsRivals: true,
   },
   devices: {
@@ -57,6 +65,7 @@ const others = {
   "python-client": { about: "plexo_connect beside nats-py and pyplexo, all with pydantic" },
   console: { about: "the console in Chromium with 1,000 types and 50,000 messages/s (Linux)" },
   record: { about: "recording 100,000 messages/s over TCP, beside a bare McapWriter" },
+  playback: { about: "plexo play and plexo export of a million messages, beside @mcap/core" },
   history: { about: "exports of a log of 3 and of 30 days, beside DuckDB on Parquet (Linux)" },
   year: { about: "the start and the pages of plexo serve with a log of 365 days (Linux)" },
   "catch-up": {
@@ -91,7 +100,7 @@ ${linesOf(others)}
 
 Options:
   --quick         short runs, not saved in .cache/bench/ (all but agreement-cost and results)
-  --publish       quickstart, workers, validated, websocket, client-payloads, devices, kept-types, settings, python-client, console, record, history, year, catch-up, multicast bytes, mesh: replace their tables in bench/RESULTS.md
+  --publish       quickstart, nats-requests, workers, validated, websocket, client-payloads, large-state, devices, kept-types, settings, python-client, console, record, playback, history, year, catch-up, multicast bytes, mesh: replace their tables in bench/RESULTS.md
   --minutes N     console: how long the load lasts (default: 1)
   --seconds N     record: how long the recording lasts (default: 40)
   --folder DIR    year: keep the generated log there, and use it again

@@ -6,9 +6,12 @@ import { consoleTables } from "../console/table.ts";
 import { devicesTitle } from "../devices/table.ts";
 import { historyTitle } from "../history/table.ts";
 import { keptTypesTitle } from "../kept-types/measure.ts";
+import { largeStateTitle } from "../large-state/job.ts";
 import { machine } from "../machine.ts";
 import { meshTables } from "../mesh/table.ts";
 import { bytesTable } from "../multicast/table.ts";
+import { natsRequestsTitle } from "../nats-requests/job.ts";
+import { playbackTitle } from "../playback/recording.ts";
 import { pythonClientTitle } from "../python-client/table.ts";
 import { quickstartTable, quickstartTitles } from "../quickstart/table.ts";
 import { recordTitle } from "../record/table.ts";
@@ -116,6 +119,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       "one server": "JetStream, order, one server",
       "a cluster of three": "JetStream, order, a cluster of three",
     }),
+    "nats-requests": read.text(natsRequestsTitle),
     workers: workersTable(read),
     mqtt: read.matrix("client", {
       "QoS 0": "MQTT, one way, 64 B, QoS 0",
@@ -125,6 +129,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
     "key-value": keyValueTable(read),
     clients: clientsTable(read),
     "client-payloads": read.text(clientPayloadsTitle),
+    "large-state": read.text(largeStateTitle),
     devices: read.text(devicesTitle),
     "kept-types": read.text(keptTypesTitle),
     settings: read.text(settingsTitle),
@@ -134,6 +139,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       .map((title) => read.text(title))
       .join("\n\n"),
     record: read.text(recordTitle),
+    playback: read.text(playbackTitle),
     history: read.text(historyTitle),
     year: read.text(yearTitle),
     "python-client": read.text(pythonClientTitle),

@@ -163,3 +163,20 @@ def test_an_own_codec_has_the_key_that_it_sends():
 
     neuron = Neuron("Tank", "dev", Tank, codec=Lines("own", Tank), keep="name")
     assert neuron.key_of(Tank(name="a")) == "A"
+
+
+class Open(BaseModel, extra="allow"):
+    jpeg: Bytes
+
+
+@pytest.mark.parametrize(
+    ("model", "value", "pointer"),
+    [
+        (dict, {"parts": (1, b"abc")}, "/parts/1"),
+        (list, [b"abc"], "/0"),
+        (Open, Open(jpeg=JPEG, more=b"abc"), "/more"),
+    ],
+)
+def test_json_refuses_bytes_without_a_declared_type(model, value, pointer):
+    with pytest.raises(CodecError, match=f"at {pointer}: bytes would arrive as text"):
+        Neuron("Item", "dev", model).codec.encode(value)

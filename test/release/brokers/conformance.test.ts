@@ -52,6 +52,8 @@ afterAll(async () => {
   await Promise.all([server, broker].map((each) => each[Symbol.asyncDispose]()));
 });
 
+/** Four hundred round trips would exceed the time of a case. */
+const fewRoundTrips = /^(?!.*two hundred rounds)/;
 const natsWorld = (options) => (given) => new NatsWorld(server, given, undefined, options).opened();
 testGanglia([
   { name: "NATS with a login", capabilities, makeWorld: natsWorld({ user: "guest" }) },
@@ -62,9 +64,17 @@ testGanglia([
   },
 ]);
 testGanglia([
-  { name: "NATS far away", capabilities, makeWorld: natsWorld({ user: "plant", delayMs: 80 }) },
+  {
+    name: "NATS far away",
+    capabilities,
+    isVariant: true,
+    only: fewRoundTrips,
+    makeWorld: natsWorld({ user: "plant", delayMs: 80 }),
+  },
   {
     name: "MQTT far away",
+    isVariant: true,
+    only: fewRoundTrips,
     capabilities,
     makeWorld: (given) => MosquittoWorld.open(broker, given, 0, { delayMs: 80 }),
   },

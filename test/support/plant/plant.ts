@@ -151,7 +151,7 @@ export async function expectPlantWorks(broker: PlantBroker): Promise<void> {
       { stdio: "ignore" },
     );
     const rows = readFileSync(path("out.csv"), "utf8").trim().split("\r\n").slice(1);
-    const readings = rows.filter((row) => !row.includes("stale: "));
+    const readings = rows.filter((row) => !row.endsWith(","));
     return readings.map((row) => Number(row.split(",").at(-1))).sort((one, other) => one - other);
   };
   const sent = () => Array.from({ length: count }, (_, index) => index + 1);

@@ -71,6 +71,7 @@ class JsonCodec(Generic[T]):
         self._check_classes = ClassCheck(adapter.core_schema).check
         self._has_times = description.has_times
         self._has_typed_dicts = description.has_typed_dicts
+        self._has_untyped_parts = description.has_untyped_parts
         self._has_reported_omission = False
         # After a validator has seen the raw input, strict mode refuses text for a time or an enum.
         self._strict = None if description.converts_input else True
@@ -150,6 +151,8 @@ class JsonCodec(Generic[T]):
         data = self._without_unset(value, full)
         # A program can change a model after pydantic has validated it.
         valid = self._validate_json(data, strict=self._strict, by_alias=True)
+        if self._has_untyped_parts and valid != value:
+            _check_bytes(value, valid)
         if not has_declared_types:
             declared = self._write_any(valid)
             if self._find_omission(from_json(data), from_json(declared)):
@@ -226,6 +229,19 @@ def refusal_of(subject: str, cause: Exception) -> CodecError:
     else:
         pointer, reason = "", str(cause) or type(cause).__name__
     return CodecError(f"{subject} refused at {pointer or 'its root'}: {reason}")
+
+
+def _check_bytes(given: object, read: object) -> None:
+    """Where a model declares no type, pydantic writes bytes as text."""
+    if isinstance(given, (bytes, bytearray)) and isinstance(read, str):
+        raise FieldError("", "bytes would arrive as text; declare the field as plexo_connect.Bytes")
+    read_members = dict(members_of(read))
+    for name, member in members_of(given):
+        try:
+            _check_bytes(member, read_members.get(name))
+        except FieldError as error:
+            error.move_into(name)
+            raise
 
 
 def _is_safe(integer: int) -> bool:

@@ -34,6 +34,7 @@ class Description:
     schema: dict[str, Any]
     has_times: bool
     has_typed_dicts: bool
+    has_untyped_parts: bool
     has_units: bool
     converts_input: bool
 
@@ -49,6 +50,7 @@ def describe(adapter: TypeAdapter[Any], *, is_json: bool) -> Description:
         schema,
         has_times="datetime" in generator.kinds,
         has_typed_dicts="typed-dict" in generator.kinds,
+        has_untyped_parts=generator.has_untyped_parts,
         has_units=generator.has_units,
         converts_input=not generator.kinds.isdisjoint({"function-before", "function-wrap"}),
     )
@@ -59,6 +61,7 @@ class _Generator(GenerateJsonSchema):
         super().__init__()
         self._is_json = is_json
         self.has_units = False
+        self.has_untyped_parts = False
         self.kinds: set[str] = set()
         self.pattern_flags: set[int] = set()
 
@@ -74,6 +77,9 @@ class _Generator(GenerateJsonSchema):
             for name, field in schema["fields"].items():
                 _check_aliases(name, field)
         result = super().generate_inner(schema)
+        self.has_untyped_parts |= (
+            schema["type"] == "any" or result.get("additionalProperties") is True
+        )
         self.has_units |= "unit" in result
         if result.get("format") in _PYDANTICS_BASE64:
             self._check_bytes(schema)

@@ -18,8 +18,13 @@ const nsPerMs = 1_000_000;
  */
 const heldCodes = [10_012, 10_013, 10_148];
 
+/** True for the subject of a request that takes or releases the lock. */
+export function isOfLock(subject: string): boolean {
+  return subject.startsWith("$JS.") && subject.includes(`.${lockName}`);
+}
+
 /**
- * Runs `update` also if the lock is not available, as at a limit on consumers.
+ * Runs `update` also if the lock is not available, as at a limit on consumers, or without the permission.
  * @param subject One that the stream captures, and that has no messages.
  */
 export async function whileLocked(
