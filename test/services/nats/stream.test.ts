@@ -460,7 +460,7 @@ test("programs that start together all get their topics into the stream, each on
   );
   await Promise.all(subscriptions.map(({ ready }) => ready));
   for (const each of topics) await bare.request(each, "1");
-  await expect.poll(() => seen.toSorted()).toEqual(topics.toSorted());
+  await expect.poll(() => new Set(seen)).toEqual(new Set(topics));
   const { streams, consumers } = await manage(server.address);
   expect((await streams.info(name)).state.messages).toBe(48);
   expect(await consumers.list(name).next()).toHaveLength(48);

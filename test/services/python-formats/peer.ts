@@ -21,7 +21,7 @@ export async function openPython() {
   return {
     path,
     /** Writes `NAME_pb2.py`. @returns TypeScript's codec for a message of the file. */
-    async compile(name: string, proto: string) {
+    compile: async (name: string, proto: string) => {
       writeFileSync(path(`${name}.proto`), proto);
       const outputs = ["--python_out=.", "--include_imports", `--descriptor_set_out=${name}.binpb`];
       await run(python, ["-m", "grpc_tools.protoc", "-I.", ...outputs, `${name}.proto`], { cwd });

@@ -33,7 +33,7 @@ for (const [format, applies] of Object.entries(formats)) {
   // A private server passes on the same payloads, so one format suffices.
   if (format === "protobuf") names.push("Python, `mesh://`");
 
-  describe(format, () => {
+  describe(`in ${format}`, () => {
     beforeAll(setUpPython);
     for (const scene of scenes.filter(({ promise }) => applies(promise))) {
       for (const [name, way] of [...ways].filter(([each]) => names.includes(each))) {

@@ -80,6 +80,7 @@ class _Generator(GenerateJsonSchema):
         self.has_untyped_parts |= (
             schema["type"] == "any" or result.get("additionalProperties") is True
         )
+        self.has_untyped_parts |= schema.get("config", {}).get("extra_fields_behavior") == "allow"
         self.has_units |= "unit" in result
         if result.get("format") in _PYDANTICS_BASE64:
             self._check_bytes(schema)
