@@ -1,7 +1,6 @@
 /** One program: `end.js ROLE ADDRESS`. It replies to its parent when it is ready, and when a batch is done. */
 import { randomBytes } from "node:crypto";
 import process from "node:process";
-import { obtain } from "../../src/util/collections/obtain.ts";
 import { type Row, roles } from "./roles.ts";
 import type { Load } from "./scenes.ts";
 
@@ -10,7 +9,7 @@ export type Order = { readonly expects: number } | { readonly load: Load };
 /** The length of a row in MessagePack. */
 const rowBytes = 40;
 const [role = "", address = ""] = process.argv.slice(2);
-const samples = new Map<number, { bytes: Uint8Array; rows: Row[] }>();
+let sample: { bytes: Uint8Array; rows: Row[] } = { bytes: new Uint8Array(0), rows: [] };
 let missingCount = 0;
 
 const end = await roles[role]?.(address, () => count(-1));
@@ -27,13 +26,17 @@ function count(change: number): void {
 }
 
 async function run({ action, format, byteCount, count: length }: Load): Promise<void> {
-  const { bytes, rows } = obtain(samples, byteCount, () => ({
-    bytes: randomBytes(byteCount),
-    rows: Array.from({ length: byteCount / rowBytes }, (_, at) => ({
+  if (sample.bytes.length !== byteCount) {
+    const rowOf = (_: unknown, at: number): Row => ({
       tank: `fermenter ${at}`,
       celsius: at + 0.25,
-    })),
-  }));
+    });
+    sample = {
+      bytes: randomBytes(byteCount),
+      rows: Array.from({ length: byteCount / rowBytes }, rowOf),
+    };
+  }
+  const { bytes, rows } = sample;
   for (let sent = 0; sent < length; sent++) {
     if (action === "ask") await end?.ask?.(rows);
     else await (format === "bytes" ? end?.sendBytes?.(bytes) : end?.sendRows?.(rows));

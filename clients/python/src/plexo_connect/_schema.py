@@ -77,10 +77,8 @@ class _Generator(GenerateJsonSchema):
             for name, field in schema["fields"].items():
                 _check_aliases(name, field)
         result = super().generate_inner(schema)
-        self.has_untyped_parts |= (
-            schema["type"] == "any" or result.get("additionalProperties") is True
-        )
-        self.has_untyped_parts |= schema.get("config", {}).get("extra_fields_behavior") == "allow"
+        has_extras = schema.get("config", {}).get("extra_fields_behavior") == "allow"
+        self.has_untyped_parts |= schema["type"] == "any" or has_extras
         self.has_units |= "unit" in result
         if result.get("format") in _PYDANTICS_BASE64:
             self._check_bytes(schema)
