@@ -43,7 +43,7 @@ function install(version, resolution) {
   execFileSync(uv, ["venv", "-q", "-p", python, environment], inPackage);
   const installations = [
     // A library that is older than this Python may have no wheel for it. uv then takes the next that has one.
-    [`--resolution=${resolution}`, "--only-binary=:all:", "-r", "pyproject.toml"],
+    [`--resolution=${resolution}`, "--only-binary=:all:", "--all-extras", "-r", "pyproject.toml"],
     ["-q", "-c", "tests/requirements.txt", ...tools],
     ["-q", "--no-deps", "--reinstall", "."],
   ];
