@@ -99,17 +99,19 @@ test.skipIf(!has["POSIX signals"])(
     await mesh.ready(Text, { receivers: 2 });
     child.kill("SIGSTOP");
     const stoppedMs = performance.now();
-    let longest = { waitMs: 0, endMs: 0 };
+    const waitsMs: number[] = [];
+    let lastWholeMs = stoppedMs;
     for (const each of numbers(3_000)) {
       const startMs = performance.now();
+      const hasDropped = mesh.stats().dropped["queue-full"] !== undefined;
       await mesh.transmit(Text, each.padEnd(10_000));
-      const endMs = performance.now();
-      if (endMs - startMs > longest.waitMs) longest = { waitMs: endMs - startMs, endMs };
+      waitsMs.push(performance.now() - startMs);
+      if (!hasDropped) lastWholeMs = performance.now();
     }
-    // The stall counts from the peer's last progress, which can precede the wait.
-    expect(longest.endMs - stoppedMs).toBeGreaterThan(900);
+    // Several waits can make up `stallMs`.
+    expect(lastWholeMs - stoppedMs).toBeGreaterThan(900);
     // The heartbeat and `sendTimeoutMs` would end the wait after 10 s.
-    expect(longest.waitMs).toBeLessThan(9_000);
+    expect(Math.max(...waitsMs)).toBeLessThan(9_000);
     await until("the other has all", () => got.length === 3_000);
     expect(got).toEqual(numbers(3_000));
     expect(mesh.stats().dropped["queue-full"]).toBeGreaterThan(0);

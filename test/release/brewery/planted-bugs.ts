@@ -21,8 +21,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: "state-route-fails",
     check: showsCurrentValue,
-    code: "entries.map((entry) => view.read(topic, entry))",
-    broken: 'entries.map(() => Promise.reject(new Error("planted")))',
+    code: "await readAll(view, topic, keys)",
+    broken: 'await Promise.reject(new Error("planted"))',
   },
   {
     name: "post-never-confirmed",
