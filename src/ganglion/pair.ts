@@ -221,6 +221,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
       writable: () => this.#outbox.flush(),
       progressed: () => link === this.#consumer && this.#outbox.progressed(),
       held: (topic, isHeld) => link === this.#consumer && this.#outbox.hold(topic, isHeld),
+      heldProgressed: (topic) => link === this.#consumer && this.#outbox.heldProgressed(topic),
       arrived: (envelope) => this.#arrived(envelope, link),
       arrivedCompact: (message) =>
         this.#firstUse.hasBegun

@@ -15,6 +15,8 @@ import type { Wait } from "../../util/waiting/wait.ts";
 export interface Upstream {
   /** Asks the peer to hold back a topic, or to continue. A repeated hold reports progress. */
   holdTopic(topic: string, isHeld: boolean): void;
+  /** Reports progress in a held topic, without letting a message pass. */
+  reportProgress(topic: string): void;
   /** See `PeerBacklog.reported`. */
   reportBacklog(isOpen: boolean): void;
 }
@@ -24,6 +26,8 @@ const holdBytes = 8 * 1024 * 1024;
 const releaseBytes = holdBytes - 256 * 1024;
 /** With this much in all backlogs, each is held until it is empty. */
 const crowdedBytes = 32 * 1024 * 1024;
+/** Beyond this, a report of progress lets no further message pass. */
+const creditBytesMax = 48 * 1024 * 1024;
 /** Beyond this, the connections pause. The rest is room for what was in flight at a hold. */
 const bytesMax = 64 * 1024 * 1024;
 /** An estimate of the memory that a message takes besides its payload. */
@@ -151,10 +155,13 @@ export class TopicBacklogs<S extends Synapse> {
   #report({ topic }: S, backlog: Backlog): void {
     const isHeld = backlog.bytes > (this.#bytes >= crowdedBytes ? 0 : releaseBytes);
     const nowMs = systemClock.nowMs();
-    // Each report lets the senders add a message, which may be longer than the one that has left.
-    if (isHeld && (nowMs < backlog.reportedMs + progressMs || this.#room !== undefined)) return;
+    if (isHeld && nowMs < backlog.reportedMs + progressMs) return;
     backlog.reportedMs = nowMs;
-    for (const upstream of backlog.held) upstream.holdTopic(topic, isHeld);
+    for (const upstream of backlog.held) {
+      // A repeated hold lets the sender add a message, which may be longer than the one that has left.
+      if (isHeld && this.#bytes >= creditBytesMax) upstream.reportProgress(topic);
+      else upstream.holdTopic(topic, isHeld);
+    }
     if (!isHeld) backlog.held.clear();
   }
 

@@ -179,6 +179,12 @@ export class SendOrder<T> {
     this.#holds.set(name, { progressMs: nowMs, isStalled: false, hasCredit: isRepeat });
   }
 
+  /** Like a repeated `hold`, but no entry may pass, because the peer's backlog keeps growing. */
+  noteProgress(name: string, nowMs: number): void {
+    const hold = this.#holds.get(name);
+    if (hold !== undefined) this.#holds.set(name, { ...hold, progressMs: nowMs, isStalled: false });
+  }
+
   get hasHolds(): boolean {
     return this.#holds.size > 0;
   }

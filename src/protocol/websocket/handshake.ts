@@ -14,6 +14,8 @@ export interface FlowNotice {
   /** The peer must hold back the topic. A repeat reports progress. */
   readonly hold?: string;
   readonly release?: string;
+  /** Reports progress in a held topic, without letting a message pass. */
+  readonly progress?: string;
   /** True when a round of its backlog begins, false when the last one has ended. */
   readonly backlog?: boolean;
 }
@@ -89,6 +91,7 @@ type Shape<T> = Readonly<Record<keyof T, Kind | `${Kind}?`>>;
 export const clientNoticeShape: Shape<ClientNotice> = {
   hold: "text?",
   release: "text?",
+  progress: "text?",
   backlog: "flag?",
   subscribe: "texts?",
   unsubscribe: "texts?",
@@ -113,6 +116,7 @@ export const helloShape: Shape<Omit<Hello, keyof ClientNotice>> = {
 export const serverNoticeShape: Shape<ServerNotice> = {
   hold: "text?",
   release: "text?",
+  progress: "text?",
   backlog: "flag?",
   isNode: "flag?",
   droppedCount: "count?",

@@ -90,7 +90,7 @@ export interface SessionSink extends HeartbeatSink, SubscriberSink {
   command?(name: string, data: Uint8Array): void;
 }
 
-const flowCommands = ["HOLD", "RELEASE", "MARK", "MARKED", "BACKLOG"] as const;
+const flowCommands = ["HOLD", "RELEASE", "PROGRESS", "MARK", "MARKED", "BACKLOG"] as const;
 export type FlowCommand = (typeof flowCommands)[number];
 
 const bodyBytesMaxDefault = 64 * 1024 * 1024;

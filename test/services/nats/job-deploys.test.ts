@@ -3,6 +3,7 @@ import { connect, headers } from "@nats-io/transport-node";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
+import { isOfLock } from "../../../src/ganglion/nats/stream/update-lock.ts";
 import { NatsGanglion, type NatsStreamOptions } from "../../../src/ganglion/nats.ts";
 import { Namespace, Neuron, Plexus } from "../../../src/index.ts";
 import { systemClock } from "../../../src/io/clock.ts";
@@ -236,15 +237,19 @@ test("a worker writes to its consumers only if its subscriptions have changed", 
   const client = await connect({ servers: server.address });
   onTestFinished(() => client.close());
   const countWrites = async (...targets: string[]) => {
+    let writeCount = 0;
     const writes = ["CREATE", "DURABLE"].map((verb) =>
-      client.subscribe(`$JS.API.CONSUMER.${verb}.>`),
+      client.subscribe(`$JS.API.CONSUMER.${verb}.>`, {
+        callback: (_, { subject }) => void (isOfLock(subject) || writeCount++),
+      }),
     );
     await client.flush();
     const worker = await startWorker();
     for (const target of targets) await take(worker, target);
     await worker.close({ lingerMs: 60_000 });
     await client.flush();
-    return writes[0].getReceived() + writes[1].getReceived();
+    for (const each of writes) each.unsubscribe();
+    return writeCount;
   };
   expect(await countWrites(Order.name)).toBe(1);
   expect(await countWrites(Order.name, Refund.name)).toBe(2);

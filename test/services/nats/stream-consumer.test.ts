@@ -14,7 +14,9 @@ async function afterNextCreation(address: string, act: () => unknown): Promise<v
   const api = Object.getPrototypeOf((await jetstreamManager(connection)).consumers);
   const { add } = api;
   // oxlint-disable-next-line typescript/no-misused-promises -- The prototype has no type.
-  vi.spyOn(api, "add").mockImplementationOnce(async function (...args) {
+  const spy = vi.spyOn(api, "add").mockImplementation(async function (...args) {
+    if (args[1].durable_name === "plexo-updates-subjects") return await add.apply(this, args);
+    spy.mockRestore();
     const info = await add.apply(this, args);
     await act();
     return info;

@@ -85,6 +85,10 @@ export class Hop {
     if (this.window.sent(bytes.length + 8)) this.#mark();
   }
 
+  reportProgress(topic: string): void {
+    setTimeout(() => this.outbox.heldProgressed(topic), this.#spec.delayMs);
+  }
+
   holdTopic(topic: string, isHeld: boolean): void {
     setTimeout(() => this.outbox.hold(topic, isHeld), this.#spec.delayMs);
   }
