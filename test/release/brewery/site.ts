@@ -119,13 +119,16 @@ export async function start(place: string, random: Random, version?: string, del
   const { args, versions, server, hasStore, isGuest, isUp, observe } = places[place] as Place;
   const name = `${place}#${history.runs.filter((run) => run.place === place).length + 1}`;
   const network = networkOf.get(place) as "cellar" | "office";
-  const [cellar, office] = [...wirings.values()].map(({ urlOf }) => urlOf(place));
+  version ??= programs.get(place)?.run.version ?? versions?.[0] ?? "";
+  // The changelog's step for upgrading one program of a broker at a time.
+  const upgraded = (url: string) =>
+    version === "previous" && /^(?:nats|mqtt):/.test(url) ? `${url}&protectedState` : url;
+  const [cellar, office] = [...wirings.values()].map(({ urlOf }) => upgraded(urlOf(place)));
   const urls = {
     cellar,
     office,
     devices: `${deviceBroker.url}?discover&waitForServer`,
   };
-  version ??= programs.get(place)?.run.version ?? versions?.[0] ?? "";
   const needs = [wirings.get(network)?.needs ?? [], server ?? []].flat();
   const run = {
     ...{ name, place, version, valueMax: valueMaxOf[version], seed: random.uint32() },
