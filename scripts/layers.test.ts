@@ -3,7 +3,7 @@ import { objectionTo } from "./layers.js";
 
 test.each([
   ["plexus/routes.ts", "core/neuron.ts"],
-  ["ganglion/pair.ts", "ganglion/curve/option.ts"],
+  ["ganglion/pair/index.ts", "ganglion/curve/option.ts"],
   ["codec/json.ts", "codec/data/validation-steps.ts"],
   ["ganglion/pair/warm-up.ts", "plexus/plexus.ts"],
   ["cli/main.ts", "util/text/one-line.ts"],
@@ -13,10 +13,10 @@ test.each([
 
 test.each([
   ["core/neuron.ts", "plexus/routes.ts", "core/ is not above plexus/"],
-  ["ganglion/curve/option.ts", "ganglion/pair.ts", "ganglion/curve/ is not above ganglion/"],
+  ["ganglion/curve/option.ts", "ganglion/pair/index.ts", "ganglion/curve/ is not above ganglion/"],
   ["codec/json.ts", "io/clock.ts", "codec/ is not above io/"],
   ["ganglion/pair/link.ts", "plexus/plexus.ts", "ganglion/ is not above plexus/"],
-  ["plexus/routes.ts", "ganglion/nats.ts", "no transport"],
+  ["plexus/routes.ts", "brokers/nats/index.ts", "no transport"],
   ["core/queue.ts", "io/listener.ts", "sockets"],
   ["cli/main.ts", "core/neuron.ts", "public entry points"],
   ["misc/things.ts", "util/errors.ts", "misc/things.ts is in no layer"],

@@ -32,7 +32,7 @@ const all = [
  * foreign peers say is tested once: here it would come by the same sockets as what plexo says.
  */
 const sameOnAll = [
-  "src/{codec/json-schema,tools/monitor,plexus,protocol,testing}/**",
+  "src/{codec/json-schema,inspect/monitor,plexus,protocol,testing}/**",
   "test/*/{docs,model,monitor,plexus,scripts,transcripts,types-file,why,zmtp}/**",
 ];
 

@@ -59,7 +59,15 @@ export type { TopicPattern } from "./core/topic.ts";
 export type { TraceContext } from "./core/trace-context.ts";
 export type { FilterOptions } from "./ganglion/filter.ts";
 export { InprocGanglion } from "./ganglion/inproc.ts";
-export { type OpenOptions, openGanglion } from "./ganglion/open.ts";
+export type { GanglionOptions } from "./ganglion/options.ts";
+export {
+  type Compatibility,
+  compatible,
+  type VersionObstacle,
+} from "./inspect/schemas/compatible.ts";
+export type { KeptOptions } from "./plexus/kept/options.ts";
+export type { Store } from "./plexus/kept/store.ts";
+export { type OpenOptions, openGanglion } from "./plexus/open-ganglion.ts";
 export type {
   OpenMeshOptions,
   OpenMqttOptions,
@@ -68,18 +76,10 @@ export type {
   OpenPairOptions,
   OpenPubSubOptions,
   OpenWebSocketOptions,
-} from "./ganglion/openable.ts";
-export type { GanglionOptions } from "./ganglion/options.ts";
-export type { KeptOptions } from "./plexus/kept/options.ts";
-export type { Store } from "./plexus/kept/store.ts";
+} from "./plexus/openable.ts";
 export type { Visibility } from "./plexus/options.ts";
 export { Plexus, type PlexusOptions } from "./plexus/plexus.ts";
 export type { Watching } from "./protocol/zmtp/metadata.ts";
-export {
-  type Compatibility,
-  compatible,
-  type VersionObstacle,
-} from "./tools/schemas/compatible.ts";
 export {
   AnswerError,
   type AnswerErrorOptions,

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { createRecorder, openRecording, type RecordingInfo, repairRecording } from "plexo/record";
 import * as z from "zod";
 // oxlint-disable-next-line no-restricted-imports -- The file format has no entry point.
-import { loadZstd } from "../../src/tools/record/file/compression.ts";
+import { loadZstd } from "../../src/record/file/compression.ts";
 // oxlint-disable-next-line no-restricted-imports -- The file format has no entry point.
-import { partPath } from "../../src/tools/record/file/part-names.ts";
+import { partPath } from "../../src/record/file/part-names.ts";
 import { cycleMs, readingOf, readingSchema, stepMs, Temperature, tankCount } from "./readings.ts";
 import { shiftedPart } from "./shifted-part.ts";
 

@@ -1,12 +1,7 @@
 /** Copies a packed part to a later time. That is far faster than recording and packing it. */
 import { crc32 } from "node:zlib";
 // oxlint-disable-next-line no-restricted-imports -- The file format has no entry point.
-import {
-  compressionLevel,
-  pack,
-  unpack,
-  type Zstd,
-} from "../../src/tools/record/file/compression.ts";
+import { compressionLevel, pack, unpack, type Zstd } from "../../src/record/file/compression.ts";
 // oxlint-disable-next-line no-restricted-imports -- The file format has no entry point.
 import {
   eventsChannelId,
@@ -15,7 +10,7 @@ import {
   names,
   opcodes,
   prefixBytes,
-} from "../../src/tools/record/file/layout.ts";
+} from "../../src/record/file/layout.ts";
 
 export interface Shift {
   /** Whole hours, which keeps the buckets of the rollups aligned. */

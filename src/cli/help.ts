@@ -1,6 +1,6 @@
 /** The help texts that follow the list of options in `plexo help` and `plexo help COMMAND`. */
 
-import { openable } from "../ganglion/openable.ts";
+import { openable } from "../plexus/openable.ts";
 import { durationHelp } from "./duration.ts";
 import { lineBytesMax } from "./input/lines.ts";
 

@@ -1,6 +1,6 @@
 /** Options that several commands share, and parsers for their values. */
 import { InvalidArgumentError, Option } from "commander";
-import { openable } from "../ganglion/openable.ts";
+import { openable } from "../plexus/openable.ts";
 import { PrefixedOption } from "./commands/completion/command-words.ts";
 
 export function viaOption(): Option {

@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { withMqttUrl } from "./mqtt/url.ts";
-import { readNatsUrl } from "./nats/url.ts";
-import { openGanglion } from "./open.ts";
+import { withMqttUrl } from "../brokers/mqtt/url.ts";
+import { readNatsUrl } from "../brokers/nats/url.ts";
+import { openGanglion } from "../plexus/open-ganglion.ts";
 import { readPairUrl } from "./pair/url.ts";
 import { readPubSubUrl } from "./pubsub/url.ts";
 

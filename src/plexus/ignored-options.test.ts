@@ -5,7 +5,7 @@ import { Namespace } from "../core/namespace.ts";
 import { Neuron } from "../core/neuron.ts";
 import { Question } from "../core/question.ts";
 import { InprocGanglion } from "../ganglion/inproc.ts";
-import { PubSubGanglion } from "../ganglion/pubsub.ts";
+import { PubSubGanglion } from "../ganglion/pubsub/index.ts";
 import { Plexus } from "./plexus.ts";
 
 const brewery = new Namespace("dev.brewery");

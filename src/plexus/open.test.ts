@@ -5,7 +5,7 @@ import { sleep, useSimulatedHost } from "../../test/support/simulated/host.ts";
 import { jsonCodec } from "../codec/json.ts";
 import { Namespace } from "../core/namespace.ts";
 import { durableNeurons, Neuron } from "../core/neuron.ts";
-import { openGanglion } from "../ganglion/open.ts";
+import { openGanglion } from "./open-ganglion.ts";
 import { Plexus } from "./plexus.ts";
 
 useSimulatedHost();

@@ -1,8 +1,8 @@
 /** Creates a plexus from the URLs of its transports. */
 
 import type { Ganglion } from "../core/ganglion.ts";
-import { openGanglion } from "../ganglion/open.ts";
 import { wrongArgument } from "../util/checks/arguments.ts";
+import { openGanglion } from "./open-ganglion.ts";
 import { checkPlexusOptions, type PlexusOptions } from "./options.ts";
 
 /** See `Plexus.open`. */

@@ -1,6 +1,6 @@
 /** BareSubscriber: a ZMTP connection to a publisher that sends only what a test tells it to. */
 
-import type { PubSubGanglion } from "../../src/ganglion/pubsub.ts";
+import type { PubSubGanglion } from "../../src/ganglion/pubsub/index.ts";
 import { encodeCancel, encodeSubscribe } from "../../src/protocol/zmtp/subscription.ts";
 import { addressOf } from "./pubsub-nodes.ts";
 import type { Accepted } from "./zmtp/endpoints.ts";

@@ -1,7 +1,7 @@
 /** Ganglia that are connected, and plexuses that are closed when the test is over. */
 import { onTestFinished } from "vitest";
 import type { Ganglion } from "../../src/core/ganglion.ts";
-import { type OpenOptions, openGanglion } from "../../src/ganglion/open.ts";
+import { type OpenOptions, openGanglion } from "../../src/plexus/open-ganglion.ts";
 import { Plexus, type PlexusOptions } from "../../src/plexus/plexus.ts";
 
 export function openPlexus(options: PlexusOptions = {}): Plexus {

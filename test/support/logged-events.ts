@@ -1,5 +1,5 @@
 /** Reads what a log has of one topic, whose payloads have a number `n`. */
-import { type MonitorEvent, openRecording } from "../../src/tools/record/index.ts";
+import { type MonitorEvent, openRecording } from "../../src/record/index.ts";
 
 export async function readLog(path: string, topic: string) {
   const events: MonitorEvent[] = [];

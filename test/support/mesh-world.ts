@@ -1,7 +1,7 @@
 /** MeshWorld: a world of the ganglion suite in which each new peer has the others as seeds. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { MeshGanglion, type MeshOptions } from "../../src/ganglion/mesh.ts";
+import { MeshGanglion, type MeshOptions } from "../../src/ganglion/mesh/index.ts";
 import type { GanglionOptions } from "../../src/ganglion/options.ts";
 import type { Capabilities, GanglionWorld } from "../../src/testing/ganglion-cases.ts";
 import { turn, until } from "../../src/testing/until.ts";

@@ -1,6 +1,6 @@
 /** MosquittoWorld: a world of the ganglion suite whose peers are clients of one broker. */
 import assert from "node:assert/strict";
-import { MqttGanglion, type MqttOptions } from "../../src/ganglion/mqtt.ts";
+import { MqttGanglion, type MqttOptions } from "../../src/brokers/mqtt/index.ts";
 import type { GanglionOptions } from "../../src/ganglion/options.ts";
 import type { Capabilities, GanglionWorld } from "../../src/testing/ganglion-cases.ts";
 import { turn } from "../../src/testing/until.ts";

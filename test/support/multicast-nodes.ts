@@ -1,7 +1,7 @@
 /** MulticastNodes: the multicast nodes of one test, on the loopback interface with their own port. */
 import { onTestFinished } from "vitest";
 import type { Incident } from "../../src/core/incident.ts";
-import { MulticastGanglion, type MulticastOptions } from "../../src/ganglion/multicast.ts";
+import { MulticastGanglion, type MulticastOptions } from "../../src/ganglion/multicast/index.ts";
 import { until } from "../../src/testing/until.ts";
 import { freePort } from "./free-port.ts";
 

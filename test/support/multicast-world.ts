@@ -1,6 +1,6 @@
 /** MulticastWorld: a world of the ganglion suite on the loopback interface, with its own port. */
 import assert from "node:assert/strict";
-import { MulticastGanglion, type MulticastOptions } from "../../src/ganglion/multicast.ts";
+import { MulticastGanglion, type MulticastOptions } from "../../src/ganglion/multicast/index.ts";
 import type { GanglionOptions } from "../../src/ganglion/options.ts";
 import type { Capabilities, GanglionWorld } from "../../src/testing/ganglion-cases.ts";
 import { turn, until } from "../../src/testing/until.ts";

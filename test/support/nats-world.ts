@@ -4,8 +4,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type ConsumerInfo, jetstreamManager } from "@nats-io/jetstream";
 import { connect, headers } from "@nats-io/transport-node";
 import { vi } from "vitest";
-import { NatsLink } from "../../src/ganglion/nats/link.ts";
-import { NatsGanglion, type NatsOptions, type NatsStreamOptions } from "../../src/ganglion/nats.ts";
+import {
+  NatsGanglion,
+  type NatsOptions,
+  type NatsStreamOptions,
+} from "../../src/brokers/nats/index.ts";
+import { NatsLink } from "../../src/brokers/nats/link.ts";
 import type { GanglionOptions } from "../../src/ganglion/options.ts";
 import type { Capabilities, GanglionWorld } from "../../src/testing/ganglion-cases.ts";
 import { turn } from "../../src/testing/until.ts";

@@ -2,7 +2,7 @@
 import type { Ganglion } from "../../src/core/ganglion.ts";
 import type { Neuron } from "../../src/core/neuron.ts";
 import type { Subscription } from "../../src/core/subscription.ts";
-import { PubSubGanglion, type PubSubOptions } from "../../src/ganglion/pubsub.ts";
+import { PubSubGanglion, type PubSubOptions } from "../../src/ganglion/pubsub/index.ts";
 import type { StreamAddress } from "../../src/io/address.ts";
 import { until } from "../../src/testing/until.ts";
 

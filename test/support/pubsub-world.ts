@@ -1,7 +1,7 @@
 /** PubSubWorld: a world of the ganglion suite in which each peer listens to all others. */
 import assert from "node:assert/strict";
 import type { GanglionOptions } from "../../src/ganglion/options.ts";
-import { type Curve, PubSubGanglion } from "../../src/ganglion/pubsub.ts";
+import { type Curve, PubSubGanglion } from "../../src/ganglion/pubsub/index.ts";
 import type { Capabilities, GanglionWorld } from "../../src/testing/ganglion-cases.ts";
 import { turn, until } from "../../src/testing/until.ts";
 import { Relay } from "./relay.ts";

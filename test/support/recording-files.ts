@@ -3,10 +3,10 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import type { MessageEvent, MonitorEvent } from "../../src/tools/monitor/events.ts";
-import { openRecording } from "../../src/tools/record/file/recording.ts";
-import type { RecordingEventsOptions } from "../../src/tools/record/file/types.ts";
-import { createRecordingFile } from "../../src/tools/record/file/writer.ts";
+import type { MessageEvent, MonitorEvent } from "../../src/inspect/monitor/events.ts";
+import { openRecording } from "../../src/record/file/recording.ts";
+import type { RecordingEventsOptions } from "../../src/record/file/types.ts";
+import { createRecordingFile } from "../../src/record/file/writer.ts";
 
 export const startMs = Date.UTC(2026, 2, 1, 12);
 export const reading = "dev.brewery.Reading.json";

@@ -1,12 +1,12 @@
 /** Routes in a real plexus, with a clock and a broker connection that the test controls. */
 
+import type { Broker, BrokerMessage, DeviceAdapter } from "../../src/brokers/mqtt/devices.ts";
 import type { Neuron } from "../../src/core/neuron.ts";
 import type { State, StateEntry } from "../../src/core/state.ts";
 import { routesAdapter } from "../../src/devices/routes/adapter.ts";
 import { type FirmwareOptions, firmwaresOf } from "../../src/devices/routes/devices/firmwares.ts";
 import type { Route } from "../../src/devices/routes/index.ts";
 import { InprocGanglion } from "../../src/ganglion/inproc.ts";
-import type { Broker, BrokerMessage, DeviceAdapter } from "../../src/ganglion/mqtt/devices.ts";
 import type { PlexusOptions } from "../../src/plexus/plexus.ts";
 import { quietPlexus } from "./wired.ts";
 import { ManualClock } from "./zmtp/manual-clock.ts";

@@ -10,7 +10,7 @@ import { msgpackCodec } from "plexo/msgpack";
 import { protobufCodec } from "plexo/protobuf";
 import * as z from "zod";
 import type { Codec } from "../../src/codec/codec.ts";
-import { jsonOfValue } from "../../src/tools/schemas/value-to-json.ts";
+import { jsonOfValue } from "../../src/inspect/schemas/value-to-json.ts";
 import { SpecimenSchema } from "./protobuf/specimen_pb.ts";
 
 export interface VariedType {

@@ -1,8 +1,8 @@
 /** WebSocketWorld: a world of the ganglion suite with one WebSocket server and its clients. */
 import assert from "node:assert/strict";
 import type { GanglionOptions } from "../../src/ganglion/options.ts";
-import { WebSocketGanglion } from "../../src/ganglion/websocket.ts";
-import { WebSocketServerGanglion } from "../../src/ganglion/websocket-server.ts";
+import { WebSocketGanglion } from "../../src/ganglion/websocket/index.ts";
+import { WebSocketServerGanglion } from "../../src/ganglion/websocket/server.ts";
 import { Plexus } from "../../src/plexus/plexus.ts";
 import type { Capabilities, GanglionWorld } from "../../src/testing/ganglion-cases.ts";
 import { turn, until } from "../../src/testing/until.ts";

@@ -1,8 +1,8 @@
 /** Plexuses joined over TCP, by connections that a test can break as a crash would. */
 import { onTestFinished } from "vitest";
 import type { State } from "../../src/core/state.ts";
-import { PairGanglion } from "../../src/ganglion/pair.ts";
-import { PubSubGanglion } from "../../src/ganglion/pubsub.ts";
+import { PairGanglion } from "../../src/ganglion/pair/index.ts";
+import { PubSubGanglion } from "../../src/ganglion/pubsub/index.ts";
 import { Plexus, type PlexusOptions } from "../../src/plexus/plexus.ts";
 import { untilChanged } from "../../src/testing/ganglion/until-changed.ts";
 import { until } from "../../src/testing/until.ts";

@@ -6,6 +6,9 @@ import { setImmediate as nextTick } from "node:timers/promises";
 import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
+import { MqttConnection } from "../../src/brokers/mqtt/connection.ts";
+import { PendingChanges } from "../../src/brokers/nats/bucket/pending-changes.ts";
+import { SendWindow } from "../../src/brokers/shared/send-window.ts";
 import {
   descriptionsLengthMax,
   lastPayloadsLengthMax,
@@ -15,9 +18,7 @@ import { Registry } from "../../src/devices/discovery/registry.ts";
 import { Topics } from "../../src/devices/discovery/topics.ts";
 import { Bursts } from "../../src/devices/routes/bursts.ts";
 import { RoutedKeys } from "../../src/devices/routes/routed-keys.ts";
-import { SendWindow } from "../../src/ganglion/brokered/send-window.ts";
-import { MqttConnection } from "../../src/ganglion/mqtt/connection.ts";
-import { PendingChanges } from "../../src/ganglion/nats/bucket/pending-changes.ts";
+import { EventQueue } from "../../src/inspect/monitor/event-queue.ts";
 import { NextHop } from "../../src/plexus/calls/next-hop.ts";
 import { ReceiveWindow } from "../../src/protocol/epgm/receive-window.ts";
 import { HistoryBuffer } from "../../src/protocol/history/buffer.ts";
@@ -26,16 +27,15 @@ import { OutgoingCall, RequesterSession } from "../../src/protocol/requests/requ
 import { ResponderSession } from "../../src/protocol/requests/responder-session.ts";
 import { SessionCall } from "../../src/protocol/requests/session-call.ts";
 import { SubscriptionIndex } from "../../src/protocol/zmtp/subscription-index.ts";
+import { WriteQueue } from "../../src/record/file/write-queue.ts";
+import { Moment } from "../../src/record/moment.ts";
+import { withTypesFirst } from "../../src/record/play/types-first.ts";
+import { RecentEvents } from "../../src/record/recorder/recent-events.ts";
 import { Output as ClientOutput } from "../../src/server/clients/output.ts";
 import { Subscriber } from "../../src/server/clients/subscriber.ts";
 import { Pool } from "../../src/server/console/history/pool.ts";
 import { EventFeed } from "../../src/server/http/event-feed.ts";
 import { ValueTable } from "../../src/store/value-table.ts";
-import { EventQueue } from "../../src/tools/monitor/event-queue.ts";
-import { WriteQueue } from "../../src/tools/record/file/write-queue.ts";
-import { Moment } from "../../src/tools/record/moment.ts";
-import { withTypesFirst } from "../../src/tools/record/play/types-first.ts";
-import { RecentEvents } from "../../src/tools/record/recorder/recent-events.ts";
 import { HeldActions } from "../../src/util/waiting/held-actions.ts";
 
 const mebibyte = 2 ** 20;

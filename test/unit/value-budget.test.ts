@@ -1,13 +1,13 @@
 /** The parts that parse JSON without a codec have the default budget. */
 import { Buffer } from "node:buffer";
 import { expect, test } from "vitest";
+import { loadDecoder } from "../../src/inspect/schemas/payload-decoder.ts";
 import { readObject } from "../../src/plexus/control/json-object.ts";
 import { keyInPayload } from "../../src/plexus/requests/request-key.ts";
 import { readLines } from "../../src/protocol/client/lines.ts";
 import { readJson } from "../../src/protocol/websocket/handshake.ts";
 import { sharedDecoderOf } from "../../src/server/catalog/shared-decoding.ts";
 import { parseBody } from "../../src/server/http/body.ts";
-import { loadDecoder } from "../../src/tools/schemas/payload-decoder.ts";
 import { PeerError } from "../../src/util/errors.ts";
 
 const topic = "dev.Batch.json";

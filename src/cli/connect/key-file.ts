@@ -1,7 +1,7 @@
 /** Connects to a listening program with that program's own URL and CURVE key file. */
 import { type Ganglion, openGanglion, UsageError } from "plexo";
 import type { CurveOptions } from "plexo/curve";
-import { type UrlListener, withoutParameter } from "../../ganglion/openable.ts";
+import { type UrlListener, withoutParameter } from "../../plexus/openable.ts";
 import { segment } from "./listen.ts";
 import { openConnected } from "./via.ts";
 

@@ -1,6 +1,6 @@
 /** Opens the transports of a command that only listens, and forwards nothing between them. */
 import { type Ganglion, type Plexus, UsageError } from "plexo";
-import { traitsOf } from "../../ganglion/openable.ts";
+import { traitsOf } from "../../plexus/openable.ts";
 import { report, type Shell } from "../shell.ts";
 import { topicHint } from "./topic-hint.ts";
 import { asPassive, checkCanReceive, chooseVia, joinAll, withLoginHidden } from "./via.ts";

@@ -2,7 +2,7 @@
 
 import { Plexus } from "plexo";
 import { Network } from "plexo/network";
-import { traitsOf } from "../../ganglion/openable.ts";
+import { traitsOf } from "../../plexus/openable.ts";
 import { reportIncidents } from "../output/incidents.ts";
 import { report, type Shell } from "../shell.ts";
 import { awaitLateReplies } from "./late-replies.ts";

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Ganglion, openGanglion, PlexoError, type Plexus } from "plexo";
-import { traitsOf, type UrlListener } from "../../ganglion/openable.ts";
+import { traitsOf, type UrlListener } from "../../plexus/openable.ts";
 import { unlessAborted } from "../../util/waiting/abort.ts";
 import { connectToListener } from "./key-file.ts";
 import { checkSegments, segment } from "./listen.ts";

@@ -1,7 +1,7 @@
 /** Looks in other meshes, and on multicast, for the programs that a command does not find. */
 import { type Ganglion, PlexoError, Plexus } from "plexo";
 import { meshPlaceOf, probeMeshes } from "../../ganglion/mesh/inspect.ts";
-import { traitsOf } from "../../ganglion/openable.ts";
+import { traitsOf } from "../../plexus/openable.ts";
 import { unlessAborted } from "../../util/waiting/abort.ts";
 import { commandVia } from "./command-line.ts";
 import { closeListener } from "./listen.ts";

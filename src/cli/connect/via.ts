@@ -1,7 +1,7 @@
 /** Chooses and opens the transports of a command, from `--via` or the environment. */
 import { type Ganglion, type OpenOptions, type Plexus, UsageError } from "plexo";
-import { makeGanglion } from "../../ganglion/open.ts";
-import { traitsOf } from "../../ganglion/openable.ts";
+import { makeGanglion } from "../../plexus/open-ganglion.ts";
+import { traitsOf } from "../../plexus/openable.ts";
 import { unlessAborted } from "../../util/waiting/abort.ts";
 import { report, type Shell } from "../shell.ts";
 

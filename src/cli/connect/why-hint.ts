@@ -1,6 +1,6 @@
 /** Suggests the `plexo why` command to run when no message gets through. */
 import process from "node:process";
-import { traitsOf } from "../../ganglion/openable.ts";
+import { traitsOf } from "../../plexus/openable.ts";
 import { commandLine } from "./command-line.ts";
 import { withLoginHidden } from "./via.ts";
 

@@ -5,7 +5,7 @@ import { bytesCodec, type Codec, Namespace, Neuron, Question, stringCodec } from
 import { jsonCodec } from "plexo/json";
 import { type SharedType, sharedTypesMember } from "../../codec/json-schema/shared-types.ts";
 import { memberOf } from "../../codec/json-schema/subschema.ts";
-import { JsonCheck, matchNow } from "../../tools/json-check.ts";
+import { JsonCheck, matchNow } from "../../inspect/json-check.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { decodeFileText } from "../../util/text/file-text.ts";
 

@@ -1,8 +1,8 @@
 /** Prints the events of `plexo echo` and `plexo play`, and decodes each message by its schema. */
 import type { MessageEvent, MonitorEvent } from "plexo/monitor";
 import { type Decoder, idOfSchema, loadDecoder } from "plexo/schemas";
-import { textDecoderOf } from "../../tools/schemas/payload-decoder.ts";
-import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
+import { textDecoderOf } from "../../inspect/schemas/payload-decoder.ts";
+import { payloadFormatOf } from "../../inspect/schemas/payload-format.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { RepeatSuppressor } from "../../util/text/repeat-suppressor.ts";

@@ -2,7 +2,7 @@
 
 import type { Ganglion, Incident } from "plexo";
 import { subjectOfIncident, textOfIncident } from "../../core/incident-text.ts";
-import { traitsOf } from "../../ganglion/openable.ts";
+import { traitsOf } from "../../plexus/openable.ts";
 import { RepeatSuppressor } from "../../util/text/repeat-suppressor.ts";
 import { printStack } from "../failure.ts";
 import { report, type Shell } from "../shell.ts";

@@ -2,8 +2,8 @@
 import { Buffer } from "node:buffer";
 import { CodecError, stringCodec } from "plexo";
 import { type Decoder, loadDecoder } from "plexo/schemas";
-import { textDecoderOf } from "../../tools/schemas/payload-decoder.ts";
-import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
+import { textDecoderOf } from "../../inspect/schemas/payload-decoder.ts";
+import { payloadFormatOf } from "../../inspect/schemas/payload-format.ts";
 import { onOneLine } from "../../util/text/one-line.ts";
 import { binaryCodecNames } from "./payload-text.ts";
 

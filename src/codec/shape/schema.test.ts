@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Namespace } from "../../core/namespace.ts";
 import { Neuron } from "../../core/neuron.ts";
-import { type Compatibility, compatible } from "../../tools/schemas/compatible.ts";
+import { type Compatibility, compatible } from "../../inspect/schemas/compatible.ts";
 import { pickleCodec } from "../pickle.ts";
 import {
   type Composite,

@@ -1,7 +1,7 @@
 /** Follows the value and the availability of one entity, and keeps them in the plexus. */
 
+import type { DeviceHost } from "../../brokers/mqtt/devices.ts";
 import type { DropReason } from "../../core/incident.ts";
-import type { DeviceHost } from "../../ganglion/mqtt/devices.ts";
 import { Alarm } from "../../io/alarm.ts";
 import { systemClock } from "../../io/clock.ts";
 import { ClosedError, CodecError } from "../../util/errors.ts";

@@ -5,7 +5,7 @@
  * within a second, the first counts, provided that the trigger's type, subtype or payload contains
  * the event type.
  */
-import type { DeviceHost } from "../../ganglion/mqtt/devices.ts";
+import type { DeviceHost } from "../../brokers/mqtt/devices.ts";
 import { systemClock } from "../../io/clock.ts";
 import { ClosedError, CodecError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";

@@ -1,6 +1,6 @@
 /** The table of entities: applies new, changed and removed configs, within the limits. */
 
-import type { DeviceHost } from "../../ganglion/mqtt/devices.ts";
+import type { DeviceHost } from "../../brokers/mqtt/devices.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
 import { CodecError, UsageError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";

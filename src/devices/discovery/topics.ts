@@ -1,12 +1,13 @@
 /** The subscriptions to devices' topics: one for each topic, however many entities read it. */
-import { readUtf8 } from "../../codec/utf8.ts";
+
 import type {
   Broker,
   BrokerMessage,
   BrokerSubscription,
   DeviceHost,
-} from "../../ganglion/mqtt/devices.ts";
-import { type Arrival, Replays } from "../../ganglion/mqtt/replays.ts";
+} from "../../brokers/mqtt/devices.ts";
+import { type Arrival, Replays } from "../../brokers/mqtt/replays.ts";
+import { readUtf8 } from "../../codec/utf8.ts";
 import { systemClock } from "../../io/clock.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
 import { CodecError } from "../../util/errors.ts";

@@ -1,8 +1,8 @@
 /** `announce`: checks its arguments, connects to the broker and starts an announcer. */
 
+import { openBroker } from "../../brokers/mqtt/open-broker.ts";
+import { connectionOptionTable } from "../../brokers/mqtt/options.ts";
 import type { Incident } from "../../core/incident.ts";
-import { openBroker } from "../../ganglion/mqtt/open-broker.ts";
-import { connectionOptionTable } from "../../ganglion/mqtt/options.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { hasFunctions, wrongArgument } from "../../util/checks/arguments.ts";
 import { checkOptions, type OptionTable } from "../../util/checks/options.ts";

@@ -1,5 +1,6 @@
 /** Announcer: connects the states of a plexus with Home Assistant's topics on a broker. */
 
+import type { Broker, BrokerMessage } from "../../brokers/mqtt/devices.ts";
 import {
   type DropReason,
   dropIncident,
@@ -7,7 +8,6 @@ import {
   type IncidentListener,
 } from "../../core/incident.ts";
 import type { State } from "../../core/state.ts";
-import type { Broker, BrokerMessage } from "../../ganglion/mqtt/devices.ts";
 import { background, timerMsMax } from "../../io/clock.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { CodecError, UsageError } from "../../util/errors.ts";

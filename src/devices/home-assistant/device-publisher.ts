@@ -3,7 +3,7 @@
  * devices, not messages, so a slow or absent broker gets only the latest state of each.
  */
 
-import type { Broker } from "../../ganglion/mqtt/devices.ts";
+import type { Broker } from "../../brokers/mqtt/devices.ts";
 import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { type Latch, makeLatch } from "../../util/waiting/latch.ts";

@@ -1,7 +1,7 @@
 /** The options of `announce`. */
 
+import type { MqttConnectionOptions } from "../../brokers/mqtt/options.ts";
 import type { Neuron } from "../../core/neuron.ts";
-import type { MqttConnectionOptions } from "../../ganglion/mqtt/options.ts";
 import type { OptionTable } from "../../util/checks/options.ts";
 
 /** How Home Assistant shows a field. The schema may have these too, as with zod's `.meta()`. */

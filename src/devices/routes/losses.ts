@@ -1,9 +1,9 @@
 /** Counts the messages that routes drop, and reports a sample of them as incidents. */
 
+import type { DeviceHost } from "../../brokers/mqtt/devices.ts";
 import { type DropReason, failureIncident } from "../../core/incident.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import { reportOmitted } from "../../core/omitted-members.ts";
-import type { DeviceHost } from "../../ganglion/mqtt/devices.ts";
 import type { Clock } from "../../io/clock.ts";
 import { TransportError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";

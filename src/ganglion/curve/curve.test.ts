@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { UsageError } from "../../util/errors.ts";
-import { PairGanglion } from "../pair.ts";
-import { PubSubGanglion } from "../pubsub.ts";
+import { PairGanglion } from "../pair/index.ts";
+import { PubSubGanglion } from "../pubsub/index.ts";
 import { type CurveOptions, curve, generateCurveKeys } from "./index.ts";
 
 const keys = generateCurveKeys();

@@ -2,7 +2,6 @@
 
 import { portMax } from "../../io/address.ts";
 import { checkOptions } from "../../util/checks/options.ts";
-import type { MeshGanglion } from "../mesh.ts";
 import { type GanglionUrls, urlError } from "../url.ts";
 import {
   asFile,
@@ -14,6 +13,7 @@ import {
   type Reader,
   readParameters,
 } from "../url-parameters.ts";
+import type { MeshGanglion } from "./index.ts";
 import { type MeshOptions, meshLimitTable } from "./options.ts";
 
 /** Options for `mesh://`. */
@@ -35,7 +35,7 @@ export const meshUrls: GanglionUrls<"mesh", OpenMeshOptions, MeshGanglion> = {
   async make(url, options) {
     const { key, options: ofUrl } = readMeshUrl(url);
     checkOptions<OpenMeshOptions>("openGanglion", options, meshLimitTable);
-    const { MeshGanglion } = await import("../mesh.ts");
+    const { MeshGanglion } = await import("./index.ts");
     const { readKeyFile } = await import("../../io/key-file.ts");
     const groupKey = key === undefined ? options.groupKey : await readKeyFile(key);
     return new MeshGanglion({ ...options, ...ofUrl, groupKey });

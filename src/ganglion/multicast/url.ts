@@ -2,7 +2,6 @@
 
 import { portMax } from "../../io/address.ts";
 import { checkOptions } from "../../util/checks/options.ts";
-import type { MulticastGanglion } from "../multicast.ts";
 import { type GanglionUrls, type UrlMulticast, urlError } from "../url.ts";
 import {
   asFile,
@@ -12,6 +11,7 @@ import {
   type Reader,
   readParameters,
 } from "../url-parameters.ts";
+import type { MulticastGanglion } from "./index.ts";
 import { type MulticastOptions, multicastLimitTable } from "./options.ts";
 
 /** Options for `multicast://`. */
@@ -27,7 +27,7 @@ export const multicastUrls: GanglionUrls<"multicast", OpenMulticastOptions, Mult
   async make(url, options) {
     const { keyFile, options: ofUrl } = readMulticastUrl(url);
     checkOptions<OpenMulticastOptions>("openGanglion", options, multicastLimitTable);
-    const { MulticastGanglion } = await import("../multicast.ts");
+    const { MulticastGanglion } = await import("./index.ts");
     const { readKeyFile } = await import("../../io/key-file.ts");
     const groupKey = keyFile === undefined ? options.groupKey : await readKeyFile(keyFile);
     return new MulticastGanglion({ ...options, ...ofUrl, groupKey });

@@ -2,7 +2,6 @@
 
 import { allHosts, type StreamAddress } from "../../io/address.ts";
 import { checkOptions } from "../../util/checks/options.ts";
-import type { PairGanglion, PairLimits } from "../pair.ts";
 import {
   connectable,
   curveOf,
@@ -23,6 +22,7 @@ import {
   flagIn,
   readParameters,
 } from "../url-parameters.ts";
+import type { PairGanglion, PairLimits } from "./index.ts";
 import { pairLimitTable } from "./options.ts";
 
 /** Options for `pair://` and `pair+ipc://`. */
@@ -38,7 +38,7 @@ export const pairUrls: GanglionUrls<"pair" | "pair+ipc", OpenPairOptions, PairGa
   async make(url, options) {
     const { address, bind, curveFile, options: ofUrl } = readPairUrl(url);
     checkOptions<OpenPairOptions>("openGanglion", options, pairLimitTable);
-    const { PairGanglion } = await import("../pair.ts");
+    const { PairGanglion } = await import("./index.ts");
     const where = bind ? { bind: address } : { connect: address };
     return new PairGanglion({ ...options, ...ofUrl, ...(await curveOf(curveFile)), ...where });
   },

@@ -2,7 +2,6 @@
 
 import { allHosts, type StreamAddress } from "../../io/address.ts";
 import { checkOptions } from "../../util/checks/options.ts";
-import type { PubSubGanglion, PubSubOptions } from "../pubsub.ts";
 import {
   connectable,
   curveOf,
@@ -18,6 +17,7 @@ import {
   withPort,
 } from "../url.ts";
 import { asFile, asList, asNumber, commonParameters, readParameters } from "../url-parameters.ts";
+import type { PubSubGanglion, PubSubOptions } from "./index.ts";
 import { pubSubLimitTable } from "./options.ts";
 
 /** Options for `pubsub://` and `pubsub+ipc://`. */
@@ -37,7 +37,7 @@ export const pubSubUrls: GanglionUrls<"pubsub" | "pubsub+ipc", OpenPubSubOptions
     async make(url, options) {
       const { bind, peers, curveFile, options: ofUrl } = readPubSubUrl(url);
       checkOptions<OpenPubSubOptions>("openGanglion", options, pubSubLimitTable);
-      const { PubSubGanglion } = await import("../pubsub.ts");
+      const { PubSubGanglion } = await import("./index.ts");
       const where = bind === undefined ? { peers } : { bind, peers };
       return new PubSubGanglion({ ...options, ...ofUrl, ...(await curveOf(curveFile)), ...where });
     },

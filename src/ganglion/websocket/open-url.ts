@@ -12,8 +12,8 @@ import {
   readParameters,
   type ValuesOf,
 } from "../url-parameters.ts";
-import type { WebSocketGanglion, WebSocketOptions } from "../websocket.ts";
-import type { WebSocketServerGanglion, WebSocketServerOptions } from "../websocket-server.ts";
+import type { WebSocketGanglion, WebSocketOptions } from "./index.ts";
+import type { WebSocketServerGanglion, WebSocketServerOptions } from "./server.ts";
 import { partsOf, portDefaultOf } from "./url-parts.ts";
 
 /** Options for `ws://` and `wss://`: those of the server with `?bind`, else those of the client. */
@@ -82,7 +82,7 @@ export async function openWebSocketUrl(
     ...(tokenFile !== undefined && { token: await readToken(tokenFile, isServer) }),
   };
   if (!isServer) {
-    const { WebSocketGanglion } = await import("../websocket.ts");
+    const { WebSocketGanglion } = await import("./index.ts");
     const trust = ca === undefined ? {} : { ca: await readFile(ca, false) };
     return new WebSocketGanglion({ ...common, ...trust, url: `${scheme}://${place}${path}` });
   }
@@ -97,7 +97,7 @@ export async function openWebSocketUrl(
   if (scheme === "wss" && serverOptions.tls === undefined) {
     throw urlError(url, "a server needs a certificate: &cert=FILE&key=FILE");
   }
-  const { WebSocketServerGanglion } = await import("../websocket-server.ts");
+  const { WebSocketServerGanglion } = await import("./server.ts");
   return new WebSocketServerGanglion(serverOptions);
 }
 

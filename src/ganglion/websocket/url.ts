@@ -8,9 +8,9 @@ import {
   withPort,
 } from "../url.ts";
 import { flagIn } from "../url-parameters.ts";
-import type { WebSocketGanglion } from "../websocket.ts";
-import type { WebSocketServerGanglion } from "../websocket-server.ts";
+import type { WebSocketGanglion } from "./index.ts";
 import type { OpenWebSocketOptions } from "./open-url.ts";
+import type { WebSocketServerGanglion } from "./server.ts";
 import { partsOf, portDefaultOf } from "./url-parts.ts";
 
 export type { OpenWebSocketOptions };

@@ -3,7 +3,7 @@ import type { Neuron } from "../../core/neuron.ts";
 import type { Question } from "../../core/question.ts";
 import { identityOf } from "../../core/schema-identity.ts";
 import { checkPattern, matches } from "../../core/topic.ts";
-import type { NetworkType, TypeListener, TypeSender } from "../../tools/network/network.ts";
+import type { NetworkType, TypeListener, TypeSender } from "../../inspect/network/network.ts";
 import { hasFunctions, wrongArgument } from "../../util/checks/arguments.ts";
 import { UsageError } from "../../util/errors.ts";
 

@@ -5,8 +5,8 @@
  * that program ends.
  */
 import type { SchemaText } from "../../codec/schema.ts";
+import type { TypeListener } from "../../inspect/network/network.ts";
 import { computedKeys } from "../../protocol/client/frames.ts";
-import type { TypeListener } from "../../tools/network/network.ts";
 import { idleListener } from "./declared-types.ts";
 
 /** Clients with equal declarations pass the same object. */

@@ -11,11 +11,11 @@ import type { ElementType, Field, FieldType, StructLayout } from "../../codec/ca
 import type { SchemaField } from "../../codec/json-schema/fields.ts";
 import type { Keywords } from "../../codec/json-schema/subschema.ts";
 import { stringCodec } from "../../codec/string.ts";
+import { readUnits } from "../../inspect/schemas/declared-units.ts";
+import { loadLibraryCodecs } from "../../inspect/schemas/load-binary-codecs.ts";
+import { payloadFormatOf } from "../../inspect/schemas/payload-format.ts";
+import { parseSchemaText, protobufDefinitionOf } from "../../inspect/schemas/schema-text.ts";
 import type { SchemaText } from "../../plexus/network/description.ts";
-import { readUnits } from "../../tools/schemas/declared-units.ts";
-import { loadLibraryCodecs } from "../../tools/schemas/load-binary-codecs.ts";
-import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
-import { parseSchemaText, protobufDefinitionOf } from "../../tools/schemas/schema-text.ts";
 
 export const text: Keywords = { type: "string" };
 export const flag: Keywords = { type: "boolean" };

@@ -2,7 +2,7 @@
 import type { SchemaText } from "../../codec/schema.ts";
 import { judgeSchema } from "../../codec/schema-verdict.ts";
 import { idOfSchema } from "../../core/schema-identity.ts";
-import type { FollowerVersion } from "../../tools/network/why/followers.ts";
+import type { FollowerVersion } from "../../inspect/network/why/followers.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { DurableValue } from "../store/durable-changes.ts";
 import { clientsOf } from "./follower-advice.ts";

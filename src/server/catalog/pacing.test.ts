@@ -1,7 +1,7 @@
 import { setImmediate as nextTick } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { Neuron, Plexus, stringCodec } from "../../index.ts";
-import { Monitor } from "../../tools/monitor/monitor.ts";
+import { Monitor } from "../../inspect/monitor/monitor.ts";
 import { paceFirstMessages } from "./pacing.ts";
 
 test("only the first messages of many types are spread over ticks, and keep their order", async () => {

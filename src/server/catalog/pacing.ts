@@ -2,10 +2,11 @@
  * A server subscribes to each new type, and gives it a plot and a channel in the log, so a thousand at once would stall it.
  * Only that work waits. A transport that read later would lose the last messages of a sender that exits.
  */
+
+import type { Monitor } from "../../inspect/monitor/monitor.ts";
 import { CoalescedImmediate, nextImmediate } from "../../io/immediate.ts";
 import { networkTopic } from "../../plexus/control/reserved-topics.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
-import type { Monitor } from "../../tools/monitor/monitor.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 
 /** A part of a snapshot with up to this many descriptions does not wait. */

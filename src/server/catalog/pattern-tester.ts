@@ -1,7 +1,7 @@
 /** Tests texts against announced patterns in a worker thread, because one test can take exponential time. */
 import { setImmediate as nextTick } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
-import type { PatternMatch } from "../../tools/json-check.ts";
+import type { PatternMatch } from "../../inspect/json-check.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { Rejection } from "./rejection.ts";
 

@@ -4,7 +4,7 @@ import { bytesCodec } from "../../codec/bytes.ts";
 import type { Schema, SchemaText } from "../../codec/schema.ts";
 import { Neuron } from "../../core/neuron.ts";
 import { Question } from "../../core/question.ts";
-import { rawNeuron } from "../../tools/monitor/raw-neuron.ts";
+import { rawNeuron } from "../../inspect/monitor/raw-neuron.ts";
 
 export type RawQuestion = Question<Uint8Array, Uint8Array, Uint8Array>;
 

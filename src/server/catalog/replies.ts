@@ -1,9 +1,9 @@
 /** Reads the replies and errors of requests whose types the requester does not have. */
 import type { SchemaText } from "../../codec/schema.ts";
+import type { Network } from "../../inspect/network/network.ts";
+import { loadDecoder } from "../../inspect/schemas/payload-decoder.ts";
+import { payloadFormatOf } from "../../inspect/schemas/payload-format.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
-import type { Network } from "../../tools/network/network.ts";
-import { loadDecoder } from "../../tools/schemas/payload-decoder.ts";
-import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { AnswerError } from "../../util/errors.ts";
 import type { ServedType } from "./served-type.ts";
 

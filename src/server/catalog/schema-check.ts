@@ -1,5 +1,10 @@
 /** Checks values by an announced JSON Schema, with the same verdict at any rate. */
-import { JsonCheck, type Misfit, type PatternMatch, type Verdict } from "../../tools/json-check.ts";
+import {
+  JsonCheck,
+  type Misfit,
+  type PatternMatch,
+  type Verdict,
+} from "../../inspect/json-check.ts";
 import { type PatternTest, PatternTester } from "./pattern-tester.ts";
 
 /** About one for each part of a value. The limit bounds the time on the event loop, whatever the load. */

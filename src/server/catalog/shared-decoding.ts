@@ -8,16 +8,16 @@ import { bytesMaxDefault } from "../../codec/compressed/compressed-codec.ts";
 import type { SchemaText } from "../../codec/schema.ts";
 import { idOfSchema } from "../../core/schema-identity.ts";
 import { codecNameOf } from "../../core/topic.ts";
-import { parseJson } from "../../tools/schemas/exact-json.ts";
-import { isBinaryNotation } from "../../tools/schemas/load-binary-codecs.ts";
-import { jsonTextOf, transcoderFor } from "../../tools/schemas/load-transcoder.ts";
+import { parseJson } from "../../inspect/schemas/exact-json.ts";
+import { isBinaryNotation } from "../../inspect/schemas/load-binary-codecs.ts";
+import { jsonTextOf, transcoderFor } from "../../inspect/schemas/load-transcoder.ts";
 import {
   type Decoder,
   type DecoderOptions,
   loadDecoderBy,
   textDecoderOf,
-} from "../../tools/schemas/payload-decoder.ts";
-import { type Transcoder, withChecks } from "../../tools/schemas/transcoder.ts";
+} from "../../inspect/schemas/payload-decoder.ts";
+import { type Transcoder, withChecks } from "../../inspect/schemas/transcoder.ts";
 import { BurstCache, cachedBytesMax } from "./burst-cache.ts";
 
 interface BinaryMessage {

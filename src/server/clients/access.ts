@@ -1,10 +1,10 @@
 /** What one client may do with one type, and the checks of its payloads. */
 
 import type { Grant } from "../../ganglion/websocket/permissions.ts";
+import { jsonTextOf } from "../../inspect/schemas/load-transcoder.ts";
 import { keyLengthMax, Refusal } from "../../protocol/client/check-header.ts";
 import { computedKeys } from "../../protocol/client/frames.ts";
 import { type LinePayload, payloadBytes } from "../../protocol/client/lines.ts";
-import { jsonTextOf } from "../../tools/schemas/load-transcoder.ts";
 import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { because, reasonOf } from "../../util/text/failure-reason.ts";
 import { parseShared } from "../catalog/shared-decoding.ts";

@@ -1,14 +1,15 @@
 /** Describes the clients that follow each type to `plexo why`, consoles and other servers. */
-import { networkTopic } from "../../plexus/control/reserved-topics.ts";
-import { keyOf, networkNeuron } from "../../plexus/network/description.ts";
-import { CacheBudget, TopicCache } from "../../protocol/kept/topic-cache.ts";
+
 import type {
   Follower,
   FollowersDescription,
   FollowerVersion,
   RefusedValue,
-} from "../../tools/network/why/followers.ts";
-import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
+} from "../../inspect/network/why/followers.ts";
+import { payloadFormatOf } from "../../inspect/schemas/payload-format.ts";
+import { networkTopic } from "../../plexus/control/reserved-topics.ts";
+import { keyOf, networkNeuron } from "../../plexus/network/description.ts";
+import { CacheBudget, TopicCache } from "../../protocol/kept/topic-cache.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import type { RefusingPrograms } from "../catalog/refusing-programs.ts";
 import type { Keys } from "./audience.ts";

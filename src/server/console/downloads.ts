@@ -119,7 +119,7 @@ export class Downloads {
     const open: Open = (plot) => source.events(topics, lines && plot);
     const reading = new Reading(open, topics, signal, lines !== undefined);
     const { exportTables } = await import("plexo/record");
-    const { createRecordingFile } = await import("../../tools/record/file/writer.ts");
+    const { createRecordingFile } = await import("../../record/file/writer.ts");
     const about = { path, name, contentType: contentTypes[format] };
     if (format === "mcap") {
       const file = await createRecordingFile(path);

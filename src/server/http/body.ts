@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import type { SchemaField } from "../../codec/json-schema/fields.ts";
 import { readUtf8 } from "../../codec/utf8.ts";
-import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
+import { payloadFormatOf } from "../../inspect/schemas/payload-format.ts";
 import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { CodecError } from "../../util/errors.ts";

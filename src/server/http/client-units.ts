@@ -5,7 +5,7 @@
 import type { SchemaField } from "../../codec/json-schema/fields.ts";
 import type { SchemaText } from "../../codec/schema.ts";
 import { unitChange } from "../../codec/units.ts";
-import { readUnits } from "../../tools/schemas/declared-units.ts";
+import { readUnits } from "../../inspect/schemas/declared-units.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { Problem } from "./problem.ts";
 

@@ -8,7 +8,7 @@ import { mayRead } from "../../core/rights.ts";
 import type { StateEntry } from "../../core/state.ts";
 import { isPattern, matches, type TopicPattern } from "../../core/topic.ts";
 import type { Grant } from "../../ganglion/websocket/permissions.ts";
-import type { LossEvent, MessageEvent } from "../../tools/monitor/events.ts";
+import type { LossEvent, MessageEvent } from "../../inspect/monitor/events.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { holdBursts } from "../catalog/burst-cache.ts";
 import { valueJsonOf } from "../catalog/served-type.ts";

@@ -2,7 +2,7 @@
 import { branchesOf, listOf } from "../../codec/json-schema/children.ts";
 import { type Keywords, lookUp, memberOf, without } from "../../codec/json-schema/subschema.ts";
 import { valuesIn } from "../../codec/json-schema/variants.ts";
-import { camelJoin, capitalize } from "../../tools/schemas/types-file/identifiers.ts";
+import { camelJoin, capitalize } from "../../inspect/schemas/types-file/identifiers.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { forGenerators } from "./openapi-keywords.ts";
 import { referenceTo, unionOf } from "./openapi-schemas.ts";

@@ -1,11 +1,11 @@
 /** Describes the gateway's routes for the types of a network, in OpenAPI 3.1. */
 
+import type { NetworkType } from "../../inspect/network/network.ts";
+import { payloadFormatOf } from "../../inspect/schemas/payload-format.ts";
+import { capitalize } from "../../inspect/schemas/types-file/identifiers.ts";
+import { namesOf } from "../../inspect/schemas/types-file/topic-names.ts";
+import { widestOf } from "../../inspect/schemas/widest-schema.ts";
 import type { SchemaText } from "../../plexus/network/description.ts";
-import type { NetworkType } from "../../tools/network/network.ts";
-import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
-import { capitalize } from "../../tools/schemas/types-file/identifiers.ts";
-import { namesOf } from "../../tools/schemas/types-file/topic-names.ts";
-import { widestOf } from "../../tools/schemas/widest-schema.ts";
 import { checkOptions } from "../../util/checks/options.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { version } from "../../util/version.ts";

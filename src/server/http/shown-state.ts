@@ -1,7 +1,7 @@
 /** Applies a server's `LastValues` to a state of the network. */
 import { type SourceEntry, State, type StateSource } from "../../core/state.ts";
 import { Registration } from "../../core/subscription.ts";
-import type { LastValues } from "../catalog/last-values.ts";
+import type { LastValues } from "../last-values/view.ts";
 
 type Entry = SourceEntry<Uint8Array>;
 

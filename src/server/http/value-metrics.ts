@@ -1,5 +1,5 @@
 /** Exposes kept values and their staleness as gauges. */
-import { type Sample, textOf } from "../../tools/metric-text.ts";
+import { type Sample, textOf } from "../../inspect/metric-text.ts";
 import type { Values } from "./values.ts";
 
 /** @param mayRead Whether the client may read a topic. */

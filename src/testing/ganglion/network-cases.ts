@@ -1,7 +1,7 @@
 /** Cases for discovery: plexuses that the ganglion connects describe themselves to each other. */
 
+import { Network } from "../../inspect/network/network.ts";
 import { Plexus } from "../../plexus/plexus.ts";
-import { Network } from "../../tools/network/network.ts";
 import type { GanglionCase } from "./case.ts";
 import { countNeuron, textNeuron } from "./fixtures.ts";
 import { untilChanged } from "./until-changed.ts";

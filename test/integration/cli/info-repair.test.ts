@@ -1,7 +1,7 @@
 import { chmod, chown, readFile, stat, writeFile } from "node:fs/promises";
 import process from "node:process";
 import { expect, test } from "vitest";
-import { partPath } from "../../../src/tools/record/file/part-names.ts";
+import { partPath } from "../../../src/record/file/part-names.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import { needs } from "../../support/platform.ts";
 import { goldenEvents, goldenEventsAsRead } from "../../support/record/golden-events.ts";

@@ -11,8 +11,8 @@ import {
 import { dirname, join } from "node:path";
 import process from "node:process";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
-import { partPath } from "../../../src/tools/record/file/part-names.ts";
-import { openRecording } from "../../../src/tools/record/index.ts";
+import { partPath } from "../../../src/record/file/part-names.ts";
+import { openRecording } from "../../../src/record/index.ts";
 import { BuiltCommand, RunningCommand } from "../../support/cli/command.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import { allNeed, needs } from "../../support/platform.ts";

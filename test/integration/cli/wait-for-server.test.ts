@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { WebSocketServerGanglion } from "../../../src/ganglion/websocket-server.ts";
+import { WebSocketServerGanglion } from "../../../src/ganglion/websocket/server.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import { quietPlexus } from "../../support/wired.ts";
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { openGanglion } from "../../../src/ganglion/open.ts";
+import { openGanglion } from "../../../src/plexus/open-ganglion.ts";
 import { makeCertificates } from "../../services/nats/certificates.ts";
 import { BuiltCommand, type RunningCommand } from "../../support/cli/command.ts";
 import { linesOf, type Outcome, TestShell, withoutWaitingHints } from "../../support/cli/shell.ts";

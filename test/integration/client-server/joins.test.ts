@@ -6,10 +6,10 @@ import { serveHttp } from "plexo/http";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
+import { Network } from "../../../src/inspect/network/network.ts";
 import { SubscriberView } from "../../../src/protocol/kept/subscriber-view.ts";
 import { schemaOfReply } from "../../../src/server/catalog/replies.ts";
 import { ServedType } from "../../../src/server/catalog/served-type.ts";
-import { Network } from "../../../src/tools/network/network.ts";
 import { clientOf, openSite } from "../http/site.ts";
 import { brewery, Celsius, SetTarget, startServer, Target } from "./wire.ts";
 

@@ -4,8 +4,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { Readable } from "node:stream";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { readSaved, writeSaved } from "../../../src/cli/commands/serve/last-values/file.ts";
-import { parseJsonPieces } from "../../../src/cli/commands/serve/last-values/json-pieces.ts";
+import { readSaved, writeSaved } from "../../../src/server/last-values/file.ts";
+import { parseJsonPieces } from "../../../src/server/last-values/json-pieces.ts";
 import { makeFolder } from "../../support/console/running-serve.ts";
 
 const schema = { notation: "json-schema", text: '{"pattern":"]\\\\"}' };
@@ -76,7 +76,7 @@ test.each([
     getHeapStatistics: () => ({ heap_size_limit: heapMib * 2 ** 20 }),
   }));
   onTestFinished(() => vi.doUnmock("node:v8"));
-  const { LastValueTable } = await import("../../../src/cli/commands/serve/last-values/table.ts");
+  const { LastValueTable } = await import("../../../src/server/last-values/table.ts");
   const table = new LastValueTable("serve");
   for (let index = 0; index < 20; index++) table.set(valueOf(`${index}`, 1_000_000));
   expect([table.evictedCount, table.values()[0]?.key]).toEqual([count, `${count}`]);

@@ -8,7 +8,7 @@ import { fileStore } from "plexo/store";
 import { WebSocketGanglion } from "plexo/websocket";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
-import { LastValueTable } from "../../../src/cli/commands/serve/last-values/table.ts";
+import { LastValueTable } from "../../../src/server/last-values/table.ts";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
 import { freePort } from "../../support/free-port.ts";
 import { needs } from "../../support/platform.ts";

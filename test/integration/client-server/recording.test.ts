@@ -4,9 +4,9 @@ import { Monitor } from "plexo/monitor";
 import { fileStore } from "plexo/store";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Logger } from "../../../src/tools/record/catch-up/logger.ts";
-import { settingsOf } from "../../../src/tools/record/recorder/options.ts";
-import { openRecorder } from "../../../src/tools/record/recorder/recorder.ts";
+import { Logger } from "../../../src/record/catch-up/logger.ts";
+import { settingsOf } from "../../../src/record/recorder/options.ts";
+import { openRecorder } from "../../../src/record/recorder/recorder.ts";
 import { makeFolder } from "../../support/console/running-serve.ts";
 import { brewery, Celsius, Note, reading, startServer, Target } from "./wire.ts";
 

@@ -6,7 +6,7 @@ import type { Incident } from "plexo";
 import { connect } from "plexo/client";
 import { ClientServer } from "plexo/client/server";
 import { expect, onTestFinished, test } from "vitest";
-import { WebSocketServerGanglion } from "../../../src/ganglion/websocket-server.ts";
+import { WebSocketServerGanglion } from "../../../src/ganglion/websocket/server.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import { openPlexus } from "../../support/joined.ts";
 

@@ -24,7 +24,7 @@ if (cluster.isPrimary) {
   console.log(JSON.stringify({ fixed, free }));
   for (const worker of Object.values(cluster.workers ?? {})) worker?.kill();
 } else {
-  const { PairGanglion } = /** @type {typeof import("../../../src/ganglion/pair.ts")} */ (
+  const { PairGanglion } = /** @type {typeof import("../../../src/ganglion/pair/index.ts")} */ (
     await import(pathToFileURL(module).href)
   );
   const pair = new PairGanglion({ bind: { host: "127.0.0.1", port: Number(process.env["PORT"]) } });

@@ -5,7 +5,7 @@
 import { pathToFileURL } from "node:url";
 
 const [module = "", port] = process.argv.slice(2);
-const { PairGanglion } = /** @type {typeof import("../../../src/ganglion/pair.ts")} */ (
+const { PairGanglion } = /** @type {typeof import("../../../src/ganglion/pair/index.ts")} */ (
   await import(pathToFileURL(module).href)
 );
 const connect = { host: "127.0.0.1", port: Number(port) };

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import type { Ganglion } from "../../../src/core/ganglion.ts";
 import { CustomGanglion } from "../../../src/ganglion/custom.ts";
-import { PairGanglion } from "../../../src/ganglion/pair.ts";
+import { PairGanglion } from "../../../src/ganglion/pair/index.ts";
 import { Plexus } from "../../../src/plexus/plexus.ts";
 import { usedBytes } from "../../support/memory.ts";
 import { textNeuron } from "../../support/neurons.ts";

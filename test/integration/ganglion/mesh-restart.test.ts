@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { stringCodec } from "../../../src/codec/string.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { Question } from "../../../src/core/question.ts";
-import { MeshGanglion } from "../../../src/ganglion/mesh.ts";
+import { MeshGanglion } from "../../../src/ganglion/mesh/index.ts";
 import { meshKeysOf } from "../../../src/io/mesh/keys.ts";
 import { openPlexus } from "../../support/joined.ts";
 import { ownMesh } from "../../support/mesh-world.ts";

@@ -15,7 +15,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { stringCodec } from "../../../src/codec/string.ts";
 import type { Incident } from "../../../src/core/incident.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
-import { MeshGanglion, type MeshOptions } from "../../../src/ganglion/mesh.ts";
+import { MeshGanglion, type MeshOptions } from "../../../src/ganglion/mesh/index.ts";
 import { BeaconSocket } from "../../../src/io/mesh/beacon-socket.ts";
 import { encodeBeacon } from "../../../src/protocol/mesh/beacon.ts";
 import { turn, until } from "../../../src/testing/until.ts";

@@ -10,8 +10,8 @@ import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { EpgmNode } from "../../../src/ganglion/epgm/node.ts";
 import { ControlPlane } from "../../../src/ganglion/multicast/control-plane.ts";
-import { MulticastGanglion } from "../../../src/ganglion/multicast.ts";
-import { openGanglion } from "../../../src/ganglion/open.ts";
+import { MulticastGanglion } from "../../../src/ganglion/multicast/index.ts";
+import { openGanglion } from "../../../src/plexus/open-ganglion.ts";
 import { Plexus } from "../../../src/plexus/plexus.ts";
 import { until } from "../../../src/testing/until.ts";
 import {

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from "vitest";
-import { NatsGanglion, type NatsOptions } from "../../../src/ganglion/nats.ts";
+import { NatsGanglion, type NatsOptions } from "../../../src/brokers/nats/index.ts";
 import { TransportError, UsageError } from "../../../src/util/errors.ts";
 import { incidentsOf } from "../../support/notebook.ts";
 import { Relay } from "../../support/relay.ts";

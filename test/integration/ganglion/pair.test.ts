@@ -5,7 +5,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { stringCodec } from "../../../src/codec/string.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
-import { PairGanglion, type PairOptions } from "../../../src/ganglion/pair.ts";
+import { PairGanglion, type PairOptions } from "../../../src/ganglion/pair/index.ts";
 import { Plexus } from "../../../src/plexus/plexus.ts";
 import { turn, until } from "../../../src/testing/until.ts";
 import { TransportError, UsageError } from "../../../src/util/errors.ts";

@@ -7,7 +7,7 @@ import {
   PubSubGanglion,
   type PubSubOptions,
   type TcpAddress,
-} from "../../../src/ganglion/pubsub.ts";
+} from "../../../src/ganglion/pubsub/index.ts";
 import { Plexus } from "../../../src/plexus/plexus.ts";
 import { turn, until } from "../../../src/testing/until.ts";
 import { ClosedError, TransportError, UsageError } from "../../../src/util/errors.ts";

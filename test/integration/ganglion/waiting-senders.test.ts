@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { Ganglion } from "../../../src/core/ganglion.ts";
 import { CustomGanglion } from "../../../src/ganglion/custom.ts";
-import { PairGanglion } from "../../../src/ganglion/pair.ts";
+import { PairGanglion } from "../../../src/ganglion/pair/index.ts";
 import { MulticastNodes } from "../../support/multicast-nodes.ts";
 import { textNeuron } from "../../support/neurons.ts";
 

@@ -6,8 +6,8 @@
 // @module-tag node
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { PairGanglion } from "../../../src/ganglion/pair.ts";
-import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
+import { PairGanglion } from "../../../src/ganglion/pair/index.ts";
+import { PubSubGanglion } from "../../../src/ganglion/pubsub/index.ts";
 import type { StreamAddress } from "../../../src/io/address.ts";
 import { turn, until } from "../../../src/testing/until.ts";
 import { type Budget, CuttingRelay, type Passage } from "./cutting-relay.ts";

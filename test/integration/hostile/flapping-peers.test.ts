@@ -2,8 +2,8 @@
 // @module-tag long
 // @module-tag node
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { PairGanglion } from "../../../src/ganglion/pair.ts";
-import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
+import { PairGanglion } from "../../../src/ganglion/pair/index.ts";
+import { PubSubGanglion } from "../../../src/ganglion/pubsub/index.ts";
 import { until } from "../../../src/testing/until.ts";
 import { incidentsOf } from "../../support/pairs.ts";
 import { Relay } from "../../support/relay.ts";

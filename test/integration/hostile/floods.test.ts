@@ -3,7 +3,7 @@
 // @module-tag node
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { DropReason, Incident } from "../../../src/core/incident.ts";
-import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
+import { PubSubGanglion } from "../../../src/ganglion/pubsub/index.ts";
 import { until } from "../../../src/testing/until.ts";
 import { usedBytes } from "../../support/memory.ts";
 import { countOf, first, type IncidentLog, incidentsOf } from "../../support/pairs.ts";

@@ -1,8 +1,8 @@
 /** Peers that send invalid data: another protocol, another version of ZMTP, or broken frames. */
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { PairGanglion, type StreamAddress } from "../../../src/ganglion/pair.ts";
-import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
+import { PairGanglion, type StreamAddress } from "../../../src/ganglion/pair/index.ts";
+import { PubSubGanglion } from "../../../src/ganglion/pubsub/index.ts";
 import { PeerError } from "../../../src/util/errors.ts";
 import { incidentsOf } from "../../support/pairs.ts";
 import { tries } from "../../support/tries.ts";

@@ -1,6 +1,6 @@
 /** Peers that announce frames above the limit, or do not send all bytes that they have announced. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
+import { PubSubGanglion } from "../../../src/ganglion/pubsub/index.ts";
 import { turn } from "../../../src/testing/until.ts";
 import { PeerError } from "../../../src/util/errors.ts";
 import { first, incidentsOf } from "../../support/pairs.ts";

@@ -40,13 +40,13 @@ function placeAt(port) {
 }
 
 async function loadPair() {
-  return /** @type {typeof import("../../../src/ganglion/pair.ts")} */ (
+  return /** @type {typeof import("../../../src/ganglion/pair/index.ts")} */ (
     await load("ganglion/pair.js")
   );
 }
 
 async function loadPubSub() {
-  return /** @type {typeof import("../../../src/ganglion/pubsub.ts")} */ (
+  return /** @type {typeof import("../../../src/ganglion/pubsub/index.ts")} */ (
     await load("ganglion/pubsub.js")
   );
 }

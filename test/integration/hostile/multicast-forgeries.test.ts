@@ -7,7 +7,7 @@ import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import type { EpgmChannel } from "../../../src/ganglion/epgm/channel.ts";
 import { EpgmNode } from "../../../src/ganglion/epgm/node.ts";
-import type { MulticastGanglion } from "../../../src/ganglion/multicast.ts";
+import type { MulticastGanglion } from "../../../src/ganglion/multicast/index.ts";
 import { AddressSpace } from "../../../src/protocol/consensus/address-space.ts";
 import { agreementChannels, channelOf } from "../../../src/protocol/consensus/messages/channel.ts";
 import type { ControlMessage } from "../../../src/protocol/consensus/messages/message.ts";

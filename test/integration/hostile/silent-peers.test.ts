@@ -3,8 +3,8 @@
 // @module-tag node
 import type { Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { PairGanglion } from "../../../src/ganglion/pair.ts";
-import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
+import { PairGanglion } from "../../../src/ganglion/pair/index.ts";
+import { PubSubGanglion } from "../../../src/ganglion/pubsub/index.ts";
 import { until } from "../../../src/testing/until.ts";
 import { countOf, incidentsOf } from "../../support/pairs.ts";
 import { greeting31 } from "../../support/zmtp/recorder.ts";

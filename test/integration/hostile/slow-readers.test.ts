@@ -6,7 +6,7 @@ import { bytesCodec } from "../../../src/codec/bytes.ts";
 import type { Incident } from "../../../src/core/incident.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
-import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
+import { PubSubGanglion } from "../../../src/ganglion/pubsub/index.ts";
 import { turn, until } from "../../../src/testing/until.ts";
 import { TransportError } from "../../../src/util/errors.ts";
 import { usedBytes } from "../../support/memory.ts";

@@ -5,7 +5,7 @@
 import process from "node:process";
 import { pathToFileURL } from "node:url";
 
-const built = /** @type {typeof import("../../../src/ganglion/pair.ts")} */ (
+const built = /** @type {typeof import("../../../src/ganglion/pair/index.ts")} */ (
   await import(pathToFileURL(process.argv[2] ?? "").href)
 );
 

@@ -5,7 +5,7 @@ import { setImmediate as nextTick } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { ControlPlane } from "../../../src/ganglion/multicast/control-plane.ts";
-import { MulticastGanglion } from "../../../src/ganglion/multicast.ts";
+import { MulticastGanglion } from "../../../src/ganglion/multicast/index.ts";
 import { Namespace, Neuron, Plexus } from "../../../src/index.ts";
 import { packetTypes } from "../../../src/protocol/epgm/packet.ts";
 import { EpgmReceiver } from "../../../src/protocol/epgm/receiver.ts";

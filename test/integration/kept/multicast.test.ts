@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
-import { openGanglion } from "../../../src/ganglion/open.ts";
+import { openGanglion } from "../../../src/plexus/open-ganglion.ts";
 import { Plexus } from "../../../src/plexus/plexus.ts";
 import { until } from "../../../src/testing/until.ts";
 import { BuiltPackage } from "../../support/built-package.ts";

@@ -3,7 +3,7 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { InprocGanglion } from "../../../src/ganglion/inproc.ts";
-import { openGanglion } from "../../../src/ganglion/open.ts";
+import { openGanglion } from "../../../src/plexus/open-ganglion.ts";
 import { until } from "../../../src/testing/until.ts";
 import { freePort } from "../../support/free-port.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";

@@ -2,8 +2,8 @@ import { expect, test, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
+import { Network } from "../../../src/inspect/network/index.ts";
 import { nextImmediate } from "../../../src/io/immediate.ts";
-import { Network } from "../../../src/tools/network/index.ts";
 import { UsageError } from "../../../src/util/errors.ts";
 import { quietPlexus, untilStatus, wire } from "../../support/wired.ts";
 

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
-import { openGanglion } from "../../../src/ganglion/open.ts";
-import { PairGanglion } from "../../../src/ganglion/pair.ts";
+import { PairGanglion } from "../../../src/ganglion/pair/index.ts";
+import { openGanglion } from "../../../src/plexus/open-ganglion.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 
 const Note = new Neuron("Note", new Namespace("dev"), jsonCodec());

@@ -5,8 +5,8 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { Question } from "../../../src/core/question.ts";
+import { Network } from "../../../src/inspect/network/index.ts";
 import { untilChanged } from "../../../src/testing/ganglion/until-changed.ts";
-import { Network } from "../../../src/tools/network/index.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 
 const brewery = new Namespace("dev.brewery");

@@ -3,8 +3,8 @@ import { encryptedCodec } from "../../../src/codec/encrypted.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
+import { Network } from "../../../src/inspect/network/index.ts";
 import { untilChanged } from "../../../src/testing/ganglion/until-changed.ts";
-import { Network } from "../../../src/tools/network/index.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 
 const brewery = new Namespace("dev.brewery");

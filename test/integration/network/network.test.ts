@@ -5,9 +5,9 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { Question } from "../../../src/core/question.ts";
-import { openGanglion } from "../../../src/ganglion/open.ts";
+import { Network } from "../../../src/inspect/network/index.ts";
+import { openGanglion } from "../../../src/plexus/open-ganglion.ts";
 import { untilChanged } from "../../../src/testing/ganglion/until-changed.ts";
-import { Network } from "../../../src/tools/network/index.ts";
 import { freePort } from "../../support/free-port.ts";
 import { openPlexus as openLoudPlexus, openPair } from "../../support/joined.ts";
 

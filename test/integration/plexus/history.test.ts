@@ -1,7 +1,7 @@
 /** Fetching a history over real connections. */
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { WebSocketServerGanglion } from "../../../src/ganglion/websocket-server.ts";
+import { WebSocketServerGanglion } from "../../../src/ganglion/websocket/server.ts";
 import { Neuron, openGanglion } from "../../../src/index.ts";
 import { until } from "../../../src/testing/until.ts";
 import { freePort } from "../../support/free-port.ts";

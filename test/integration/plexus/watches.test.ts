@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
-import { openGanglion } from "../../../src/ganglion/open.ts";
+import { openGanglion } from "../../../src/plexus/open-ganglion.ts";
 import { freePort } from "../../support/free-port.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 import { outcomeOf } from "../../support/notebook.ts";

@@ -1,13 +1,13 @@
 import { copyFile, rm } from "node:fs/promises";
 import os from "node:os";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { readEnd } from "../../../src/cli/commands/serve/last-values/read-log.ts";
-import { LastValueTable } from "../../../src/cli/commands/serve/last-values/table.ts";
 import { clockSetMs } from "../../../src/io/boot-time.ts";
-import { partPath } from "../../../src/tools/record/file/part-names.ts";
-import { openRecording } from "../../../src/tools/record/file/recording.ts";
-import { findParts } from "../../../src/tools/record/recorder/destination.ts";
-import { createRecorder } from "../../../src/tools/record/recorder/recorder.ts";
+import { partPath } from "../../../src/record/file/part-names.ts";
+import { openRecording } from "../../../src/record/file/recording.ts";
+import { findParts } from "../../../src/record/recorder/destination.ts";
+import { createRecorder } from "../../../src/record/recorder/recorder.ts";
+import { readEnd } from "../../../src/server/last-values/read-log.ts";
+import { LastValueTable } from "../../../src/server/last-values/table.ts";
 import {
   eventsOf,
   message,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { partPath } from "../../../src/tools/record/file/part-names.ts";
+import { partPath } from "../../../src/record/file/part-names.ts";
 import { startConsole } from "../../support/console/running-console.ts";
 import {
   message,

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Neuron } from "plexo";
 import { type MonitorEvent, openRecording, type Recording } from "plexo/record";
 import { onTestFinished } from "vitest";
-import { createRecordingFile } from "../../../src/tools/record/file/writer.ts";
+import { createRecordingFile } from "../../../src/record/file/writer.ts";
 
 type EventOf<Kind> = Extract<MonitorEvent, { kind: Kind }>;
 

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { WebSocketGanglion } from "../../../src/ganglion/websocket.ts";
+import { WebSocketGanglion } from "../../../src/ganglion/websocket/index.ts";
 import { openGanglion } from "../../../src/index.ts";
 import type { Plexus } from "../../../src/plexus/plexus.ts";
 import { BuiltPackage } from "../../support/built-package.ts";

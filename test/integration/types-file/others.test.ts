@@ -5,7 +5,7 @@ import { SyntaxKind, tokenToString } from "typescript";
 import { expect, test } from "vitest";
 import { messageSchema } from "../../../src/codec/protobuf.ts";
 import { isTopic } from "../../../src/core/topic.ts";
-import { typesFile } from "../../../src/tools/schemas/types-file/types-file.ts";
+import { typesFile } from "../../../src/inspect/schemas/types-file/types-file.ts";
 import { tries } from "../../support/tries.ts";
 import { writeTypes } from "./written-file.ts";
 

@@ -6,7 +6,7 @@ import process from "node:process";
 import { tsc } from "../../../scripts/compiler.js";
 import { messageSchema } from "../../../src/codec/protobuf.ts";
 import type { Neuron } from "../../../src/core/neuron.ts";
-import { type KnownType, typesFile } from "../../../src/tools/schemas/types-file/types-file.ts";
+import { type KnownType, typesFile } from "../../../src/inspect/schemas/types-file/types-file.ts";
 
 /**
  * Stricter than the compiler is by default, as projects may be. It finds the declarations in dist/,

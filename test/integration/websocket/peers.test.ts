@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { Network } from "../../../src/tools/network/index.ts";
+import { Network } from "../../../src/inspect/network/index.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { quietPlexus, untilStatus, wire } from "../../support/wired.ts";
 import { collect, countTo, Double, Level, Note, Reading, serve, until, visit } from "./site.ts";

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { originOfText } from "../../../src/core/impulse-id.ts";
 import { Question } from "../../../src/core/question.ts";
-import type { Permissions } from "../../../src/ganglion/websocket-server.ts";
+import type { Permissions } from "../../../src/ganglion/websocket/server.ts";
+import { Network } from "../../../src/inspect/network/index.ts";
 import { encodeFields } from "../../../src/protocol/compact/fields.ts";
 import { encodeKeptMessage } from "../../../src/protocol/kept/control-codec.ts";
 import { networkTopic } from "../../../src/protocol/kept/network-topic.ts";
 import { answersTopic } from "../../../src/protocol/requests/control-priority.ts";
 import { FrameWriter } from "../../../src/protocol/requests/frame-writer.ts";
-import { Network } from "../../../src/tools/network/index.ts";
 import { answerByIndex, Open } from "../../support/requests/keyed.ts";
 import { rawClient } from "./raw-client.ts";
 import {

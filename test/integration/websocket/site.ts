@@ -4,11 +4,11 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import type { Incident } from "../../../src/core/incident.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { Question } from "../../../src/core/question.ts";
-import { WebSocketGanglion, type WebSocketOptions } from "../../../src/ganglion/websocket.ts";
+import { WebSocketGanglion, type WebSocketOptions } from "../../../src/ganglion/websocket/index.ts";
 import {
   WebSocketServerGanglion,
   type WebSocketServerOptions,
-} from "../../../src/ganglion/websocket-server.ts";
+} from "../../../src/ganglion/websocket/server.ts";
 import type { Plexus } from "../../../src/plexus/plexus.ts";
 import { namespace } from "../../support/neurons.ts";
 import { Relay } from "../../support/relay.ts";

@@ -1,6 +1,6 @@
 /** `plexo why` knows that a WebSocket server relays between its clients. */
 import { describe, expect, onTestFinished, test } from "vitest";
-import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
+import { PubSubGanglion } from "../../../src/ganglion/pubsub/index.ts";
 import type { Plexus } from "../../../src/plexus/plexus.ts";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
 import { quietPlexus } from "../../support/wired.ts";

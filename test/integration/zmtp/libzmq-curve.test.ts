@@ -13,7 +13,11 @@ import {
   curve,
   generateCurveKeys,
 } from "../../../src/ganglion/curve/index.ts";
-import { PairGanglion, type PairLimits, type StreamAddress } from "../../../src/ganglion/pair.ts";
+import {
+  PairGanglion,
+  type PairLimits,
+  type StreamAddress,
+} from "../../../src/ganglion/pair/index.ts";
 import { until } from "../../../src/testing/until.ts";
 import { first, incidentsOf } from "../../support/pairs.ts";
 import { addressOf, PubSubNodes } from "../../support/pubsub-nodes.ts";

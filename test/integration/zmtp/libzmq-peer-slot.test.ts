@@ -10,7 +10,7 @@ import { Pair } from "zeromq";
 import { stringCodec } from "../../../src/codec/string.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
-import { PairGanglion } from "../../../src/ganglion/pair.ts";
+import { PairGanglion } from "../../../src/ganglion/pair/index.ts";
 import { until } from "../../../src/testing/until.ts";
 import { first, type IncidentLog, incidentsOf } from "../../support/pairs.ts";
 import { needs } from "../../support/platform.ts";

@@ -3,7 +3,7 @@
  */
 import { connect as connectBare } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
-import type { NatsStreamOptions } from "../../../src/ganglion/nats.ts";
+import type { NatsStreamOptions } from "../../../src/brokers/nats/index.ts";
 import { countNeuron, numbers } from "../../../src/testing/ganglion/fixtures.ts";
 import { turn } from "../../../src/testing/until.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";

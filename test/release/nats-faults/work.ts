@@ -3,7 +3,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { onTestFinished } from "vitest";
-import type { NatsOptions } from "../../../src/ganglion/nats.ts";
+import type { NatsOptions } from "../../../src/brokers/nats/index.ts";
 
 export interface WorkerOptions extends Pick<NatsOptions, "servers" | "stream"> {
   /** The count that kills the program. */

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import process from "node:process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { openRecording } from "../../../src/tools/record/index.ts";
+import { openRecording } from "../../../src/record/index.ts";
 import { temporaryPath } from "../../support/recording-files.ts";
 
 /** Runs a command in a terminal, closes that at the first output, and prints the wait status. */

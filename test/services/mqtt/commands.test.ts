@@ -1,6 +1,6 @@
 /** A command reaches its device once, and now or never. */
 import { expect, test } from "vitest";
-import { routeOut, SetFlag, SetNumber } from "../../../src/ganglion/mqtt.ts";
+import { routeOut, SetFlag, SetNumber } from "../../../src/brokers/mqtt/index.ts";
 import {
   Namespace,
   Neuron,

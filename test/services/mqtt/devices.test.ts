@@ -4,7 +4,7 @@ import { connect, createServer } from "node:net";
 import { openGanglion } from "plexo";
 import { routeIn, routeOut } from "plexo/mqtt";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { openBroker } from "../../../src/ganglion/mqtt/open-broker.ts";
+import { openBroker } from "../../../src/brokers/mqtt/open-broker.ts";
 import { Relay } from "../../support/relay.ts";
 import { startMosquitto } from "./broker.ts";
 import { Count, countsAt, join, plainClient } from "./clients.ts";

@@ -1,6 +1,12 @@
 /** Commands for discovered devices, against a real mosquitto. */
 import { expect, test } from "vitest";
-import { CommandRefused, Press, SetFlag, SetNumber, SetText } from "../../../src/ganglion/mqtt.ts";
+import {
+  CommandRefused,
+  Press,
+  SetFlag,
+  SetNumber,
+  SetText,
+} from "../../../src/brokers/mqtt/index.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 import { connectDevices, discover, expectSoon, startHouse } from "./house.ts";

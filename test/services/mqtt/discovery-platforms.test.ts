@@ -7,7 +7,7 @@ import {
   SetFlag,
   SetNumber,
   SetText,
-} from "../../../src/ganglion/mqtt.ts";
+} from "../../../src/brokers/mqtt/index.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 import { discover, expectSoon, startHouse } from "./house.ts";
 

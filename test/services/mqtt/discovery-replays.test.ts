@@ -1,6 +1,6 @@
 /** What discovery makes of the retained states that a real mosquitto replays after a reconnect. */
 import { expect, test } from "vitest";
-import { Flag, Text } from "../../../src/ganglion/mqtt.ts";
+import { Flag, Text } from "../../../src/brokers/mqtt/index.ts";
 import { contentsOf } from "../../support/routed.ts";
 import { expectSoon, stale, startHouse } from "./house.ts";
 import { joinByRelay } from "./outage.ts";

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { expect, test } from "vitest";
-import { Flag, Reading } from "../../../src/ganglion/mqtt.ts";
+import { Flag, Reading } from "../../../src/brokers/mqtt/index.ts";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 import { connectDevices, discover, expectSoon, stale, startHouse } from "./house.ts";

@@ -6,7 +6,7 @@ import {
   Fallback,
   SetFlag,
   SetNumber,
-} from "../../../src/ganglion/mqtt.ts";
+} from "../../../src/brokers/mqtt/index.ts";
 import { openGanglion } from "../../../src/index.ts";
 import { Relay } from "../../support/relay.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";

@@ -1,7 +1,7 @@
 /** Shared subscriptions, and the flush after a denied message. */
 import { serveHttp } from "plexo/http";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { MqttGanglion } from "../../../src/ganglion/mqtt.ts";
+import { MqttGanglion } from "../../../src/brokers/mqtt/index.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import { testGroups } from "../../support/group-cases.ts";
 import { startMosquitto } from "./broker.ts";

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { connectAsync } from "mqtt";
 import { expect, onTestFinished } from "vitest";
-import { Entity, Flag, Reading, Text } from "../../../src/ganglion/mqtt.ts";
+import { Entity, Flag, Reading, Text } from "../../../src/brokers/mqtt/index.ts";
 import { type Neuron, openGanglion } from "../../../src/index.ts";
 import type { Mosquitto } from "../../support/mosquitto.ts";
 import { quietPlexus } from "../../support/wired.ts";

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { Reading, routeIn } from "plexo/mqtt";
 import { expect, onTestFinished, test } from "vitest";
-import { openBroker } from "../../../src/ganglion/mqtt/open-broker.ts";
+import { openBroker } from "../../../src/brokers/mqtt/open-broker.ts";
 import { Count, countsAt, countTopic, join, plainClient } from "./clients.ts";
 import { startHouse } from "./house.ts";
 

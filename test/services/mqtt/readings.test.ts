@@ -1,7 +1,7 @@
 /** The readings of discovery and routes reach the other programs of a real mosquitto, each once. */
 import { expect, onTestFinished, test } from "vitest";
+import { Reading, routeIn, routeOut } from "../../../src/brokers/mqtt/index.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { Reading, routeIn, routeOut } from "../../../src/ganglion/mqtt.ts";
 import { Namespace, Neuron, openGanglion } from "../../../src/index.ts";
 import { Relay } from "../../support/relay.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";

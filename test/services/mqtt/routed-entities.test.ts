@@ -1,7 +1,13 @@
 /** The URL option `devices`, and the hint at it, against a real mosquitto. */
 import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
-import { CommandRefused, FailSafe, Reading, routeIn, SetFlag } from "../../../src/ganglion/mqtt.ts";
+import {
+  CommandRefused,
+  FailSafe,
+  Reading,
+  routeIn,
+  SetFlag,
+} from "../../../src/brokers/mqtt/index.ts";
 import { openGanglion } from "../../../src/index.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 import { startMosquitto } from "./broker.ts";

@@ -1,7 +1,7 @@
 /** `FailSafe` for Tasmota and Shelly relays, against a real mosquitto. */
 import { connectAsync } from "mqtt";
 import { expect, onTestFinished, test } from "vitest";
-import { CommandRefused, FailSafe, Fallback, SetFlag } from "../../../src/ganglion/mqtt.ts";
+import { CommandRefused, FailSafe, Fallback, SetFlag } from "../../../src/brokers/mqtt/index.ts";
 import { openGanglion } from "../../../src/index.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 import { expectSoon, startHouse } from "./house.ts";

@@ -1,7 +1,7 @@
 /** What routes make of the retained messages that a real mosquitto replays after a reconnect. */
 import { expect, test } from "vitest";
+import { routeIn } from "../../../src/brokers/mqtt/index.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { routeIn } from "../../../src/ganglion/mqtt.ts";
 import { Namespace, Neuron } from "../../../src/index.ts";
 import { contentsOf, startRoutes } from "../../support/routed.ts";
 import { expectSoon, stale, startHouse } from "./house.ts";

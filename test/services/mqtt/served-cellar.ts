@@ -3,7 +3,7 @@ import { Neuron, openGanglion, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { FailSafe, Fallback, SetFlag } from "plexo/mqtt";
 import { onTestFinished } from "vitest";
-import { savedPathOf } from "../../../src/cli/commands/serve/last-values/file.ts";
+import { savedPathOf } from "../../../src/server/last-values/file.ts";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
 import { discover, expectSoon, startHouse } from "./house.ts";
 

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { openGanglion } from "plexo";
 import { expect, onTestFinished, test } from "vitest";
-import { openBroker } from "../../../src/ganglion/mqtt/open-broker.ts";
+import { openBroker } from "../../../src/brokers/mqtt/open-broker.ts";
 import { freePort } from "../../support/free-port.ts";
 import { Relay } from "../../support/relay.ts";
 import { startMosquitto } from "./broker.ts";

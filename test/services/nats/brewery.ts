@@ -2,7 +2,7 @@
 import { type JetStreamManager, jetstreamManager } from "@nats-io/jetstream";
 import { connect as connectBare } from "@nats-io/transport-node";
 import { onTestFinished } from "vitest";
-import type { NatsOptions, NatsStreamOptions } from "../../../src/ganglion/nats.ts";
+import type { NatsOptions, NatsStreamOptions } from "../../../src/brokers/nats/index.ts";
 import { countNeuron } from "../../../src/testing/ganglion/fixtures.ts";
 import type { NatsServer } from "../../support/nats-server.ts";
 import { type Client, connect } from "./server.ts";

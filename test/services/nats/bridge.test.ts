@@ -1,8 +1,8 @@
 /** Plexuses that connect a NATS server with another network. */
 import { describe, expect, onTestFinished, test } from "vitest";
 import { Subscriber, XPublisher, XSubscriber } from "zeromq";
+import { NatsGanglion, type NatsOptions } from "../../../src/brokers/nats/index.ts";
 import type { Incident } from "../../../src/core/incident.ts";
-import { NatsGanglion, type NatsOptions } from "../../../src/ganglion/nats.ts";
 import { numbers } from "../../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../../src/testing/until.ts";
 import type { NatsServer } from "../../support/nats-server.ts";

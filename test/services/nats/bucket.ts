@@ -2,10 +2,10 @@
 import { type KV, Kvm } from "@nats-io/kv";
 import { connect as connectBare } from "@nats-io/transport-node";
 import { onTestFinished } from "vitest";
+import type { BucketStore } from "../../../src/brokers/nats/bucket/store.ts";
+import type { NatsOptions, NatsStreamOptions } from "../../../src/brokers/nats/index.ts";
 import { Impulse } from "../../../src/core/impulse.ts";
 import { Origin } from "../../../src/core/impulse-id.ts";
-import type { BucketStore } from "../../../src/ganglion/nats/bucket/store.ts";
-import type { NatsOptions, NatsStreamOptions } from "../../../src/ganglion/nats.ts";
 import type { NatsServer } from "../../support/nats-server.ts";
 import { join, streamName } from "./brewery.ts";
 import type { Client } from "./server.ts";

@@ -1,8 +1,8 @@
 /** Queue groups, and the flush of core NATS after a denied message. */
 import { serveHttp } from "plexo/http";
 import { expect, onTestFinished, test } from "vitest";
+import { NatsGanglion } from "../../../src/brokers/nats/index.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { NatsGanglion } from "../../../src/ganglion/nats.ts";
 import { Namespace, Neuron } from "../../../src/index.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import { testGroups } from "../../support/group-cases.ts";

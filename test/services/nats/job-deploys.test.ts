@@ -2,9 +2,9 @@
 import { connect, headers } from "@nats-io/transport-node";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
+import { NatsGanglion, type NatsStreamOptions } from "../../../src/brokers/nats/index.ts";
+import { isOfLock } from "../../../src/brokers/nats/stream/update-lock.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { isOfLock } from "../../../src/ganglion/nats/stream/update-lock.ts";
-import { NatsGanglion, type NatsStreamOptions } from "../../../src/ganglion/nats.ts";
 import { Namespace, Neuron, Plexus } from "../../../src/index.ts";
 import { systemClock } from "../../../src/io/clock.ts";
 import { numbers } from "../../../src/testing/ganglion/fixtures.ts";

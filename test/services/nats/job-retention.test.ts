@@ -1,8 +1,8 @@
 /** What a worker reports when other messages push jobs out of their stream. */
 import { connect } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
+import { NatsGanglion, type NatsStreamOptions } from "../../../src/brokers/nats/index.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { NatsGanglion, type NatsStreamOptions } from "../../../src/ganglion/nats.ts";
 import { Neuron, Plexus } from "../../../src/index.ts";
 import { until } from "../../../src/testing/until.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";

@@ -1,9 +1,9 @@
 /** The jobs of a service: confirmation, one path, capacity, shutdown and dead letters. */
 import { connect } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
+import type { NatsOptions, NatsStreamOptions } from "../../../src/brokers/nats/index.ts";
+import { NatsGanglion } from "../../../src/brokers/nats/index.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import type { NatsOptions, NatsStreamOptions } from "../../../src/ganglion/nats.ts";
-import { NatsGanglion } from "../../../src/ganglion/nats.ts";
 import {
   type Incident,
   InprocGanglion,

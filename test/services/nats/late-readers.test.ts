@@ -5,7 +5,7 @@ import { connect } from "../../../src/client/index.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { Question } from "../../../src/core/question.ts";
-import { openGanglion } from "../../../src/ganglion/open.ts";
+import { openGanglion } from "../../../src/plexus/open-ganglion.ts";
 import { startServer } from "../../integration/client-server/wire.ts";
 import { freePort } from "../../support/free-port.ts";
 import { paceClock } from "../../support/paced-clock.ts";

@@ -8,7 +8,7 @@ import {
   interceptParser,
   rawSenderOf,
   socketOf,
-} from "../../../src/ganglion/nats/library-internals.ts";
+} from "../../../src/brokers/nats/library-internals.ts";
 import { startServer } from "./server.ts";
 
 test("a connection can send and read raw bytes, and need not keep the process alive", async () => {

@@ -3,10 +3,10 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { MqttConnection } from "../../../src/brokers/mqtt/connection.ts";
+import { NatsLink } from "../../../src/brokers/nats/link.ts";
+import { BrokeredControl } from "../../../src/brokers/shared/control-carrier.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { BrokeredControl } from "../../../src/ganglion/brokered/control-carrier.ts";
-import { MqttConnection } from "../../../src/ganglion/mqtt/connection.ts";
-import { NatsLink } from "../../../src/ganglion/nats/link.ts";
 import { Namespace, Neuron, openGanglion, Plexus } from "../../../src/index.ts";
 import { fileStore } from "../../../src/store/index.ts";
 import { until } from "../../../src/testing/until.ts";

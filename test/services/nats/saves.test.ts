@@ -1,7 +1,7 @@
 /** The order of saves through a server without a file, and what a failed save leaves behind. */
 import { Neuron, Question, stringCodec } from "plexo";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { BucketStore } from "../../../src/ganglion/nats/bucket/store.ts";
+import { BucketStore } from "../../../src/brokers/nats/bucket/store.ts";
 import { systemClock } from "../../../src/io/clock.ts";
 import { Saves } from "../../../src/server/clients/saves.ts";
 import { Records } from "../../../src/server/store/records.ts";

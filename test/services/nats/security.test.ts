@@ -2,8 +2,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { nkeys } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
-import type { NatsOptions } from "../../../src/ganglion/nats.ts";
-import { openGanglion } from "../../../src/ganglion/open.ts";
+import type { NatsOptions } from "../../../src/brokers/nats/index.ts";
+import { openGanglion } from "../../../src/plexus/open-ganglion.ts";
 import { countNeuron } from "../../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../../src/testing/until.ts";
 import { TransportError } from "../../../src/util/errors.ts";

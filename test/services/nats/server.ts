@@ -1,8 +1,8 @@
 /** Starts nats-servers and ganglia, which end with their test. */
 import { connect as connectBare } from "@nats-io/transport-node";
 import { inject, onTestFinished } from "vitest";
+import { NatsGanglion, type NatsOptions } from "../../../src/brokers/nats/index.ts";
 import type { Incident } from "../../../src/core/incident.ts";
-import { NatsGanglion, type NatsOptions } from "../../../src/ganglion/nats.ts";
 import { NatsServer, type NatsServerOptions } from "../../support/nats-server.ts";
 import { paceClock } from "../../support/paced-clock.ts";
 

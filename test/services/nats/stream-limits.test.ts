@@ -1,6 +1,6 @@
 /** Messages that are too long for their stream, or that it does not keep. */
 import { expect, test } from "vitest";
-import type { NatsStreamOptions } from "../../../src/ganglion/nats.ts";
+import type { NatsStreamOptions } from "../../../src/brokers/nats/index.ts";
 import { blobNeuron, countNeuron, sendCounts } from "../../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../../src/testing/until.ts";
 import { UsageError } from "../../../src/util/errors.ts";

@@ -1,6 +1,6 @@
 /** What is found on a server under a name is used only if it is the one that is meant, and as it is. */
 import { expect, test } from "vitest";
-import { consumerNameOf } from "../../../src/ganglion/nats/stream/consumer-name.ts";
+import { consumerNameOf } from "../../../src/brokers/nats/stream/consumer-name.ts";
 import { countNeuron, numbers, sendCounts } from "../../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../../src/testing/until.ts";
 import { freePort } from "../../support/free-port.ts";

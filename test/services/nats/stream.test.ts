@@ -2,8 +2,8 @@
 import process from "node:process";
 import { connect as connectBare } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
+import type { NatsStreamOptions } from "../../../src/brokers/nats/index.ts";
 import type { Impulse } from "../../../src/core/impulse.ts";
-import type { NatsStreamOptions } from "../../../src/ganglion/nats.ts";
 import { Plexus } from "../../../src/plexus/plexus.ts";
 import { countNeuron, numbers, sendCounts } from "../../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../../src/testing/until.ts";

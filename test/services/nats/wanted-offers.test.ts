@@ -4,7 +4,7 @@ import { connectAsync } from "mqtt";
 import { Neuron, openGanglion, type Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { pathKind } from "../../../src/ganglion/brokered/direct/messages.ts";
+import { pathKind } from "../../../src/brokers/shared/direct/messages.ts";
 import { systemClock } from "../../../src/io/clock.ts";
 import { decodeKeptMessage } from "../../../src/protocol/kept/control-codec.ts";
 import { answersTopic } from "../../../src/protocol/requests/control-priority.ts";

@@ -1,6 +1,6 @@
 /** A ledger between one sender of a kept type and a disk, in virtual time. */
-import type { MessageEvent, ProgramEvent } from "../../../src/tools/monitor/events.ts";
-import { type Fetch, Ledger, type SavedLedger } from "../../../src/tools/record/catch-up/ledger.ts";
+import type { MessageEvent, ProgramEvent } from "../../../src/inspect/monitor/events.ts";
+import { type Fetch, Ledger, type SavedLedger } from "../../../src/record/catch-up/ledger.ts";
 
 const [topic, sender, key] = ["dev.brewery.Level.json", "sensor", "tank"];
 const batchCount = 3;

@@ -1,10 +1,10 @@
 /** The log of a fermenting tank, with a part and its rollups for each day. */
 import { join } from "node:path";
 import type { MonitorEvent } from "plexo/monitor";
-import { partPath } from "../../../src/tools/record/file/part-names.ts";
-import { rewrite } from "../../../src/tools/record/file/repair.ts";
-import { createRecordingFile } from "../../../src/tools/record/file/writer.ts";
-import { Moment } from "../../../src/tools/record/moment.ts";
+import { partPath } from "../../../src/record/file/part-names.ts";
+import { rewrite } from "../../../src/record/file/repair.ts";
+import { createRecordingFile } from "../../../src/record/file/writer.ts";
+import { Moment } from "../../../src/record/moment.ts";
 import { described, message, newDirectory, noonMs } from "../exports.ts";
 
 const daySeconds = 86_400;

@@ -1,8 +1,8 @@
 /** Monitor events for tests of the console's history and queries. Times are relative to `startMs`. */
 
 import type { MonitorEvent } from "plexo/monitor";
+import { SenderSchemas } from "../../../src/inspect/monitor/sender-schemas.ts";
 import { History, type HistoryOptions } from "../../../src/server/console/history/index.ts";
-import { SenderSchemas } from "../../../src/tools/monitor/sender-schemas.ts";
 import { createQueries } from "./queries.ts";
 
 export const startMs = 1_800_000_000_000;

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { MonitorEvent } from "plexo/monitor";
 import { openRecording } from "plexo/record";
 import { onTestFinished } from "vitest";
-import { createRecordingFile } from "../../../src/tools/record/file/writer.ts";
+import { createRecordingFile } from "../../../src/record/file/writer.ts";
 import { jsonSchemaOf, keptByTank, startMs, topic } from "./events.ts";
 import type { RunningConsole } from "./running-console.ts";
 

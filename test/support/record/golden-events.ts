@@ -1,5 +1,5 @@
 /** The events of test/golden/recording-1.mcap. Like that file, they must never change. */
-import type { MessageEvent, MonitorEvent } from "../../../src/tools/monitor/events.ts";
+import type { MessageEvent, MonitorEvent } from "../../../src/inspect/monitor/events.ts";
 
 const startMs = Date.UTC(2026, 2, 1, 12);
 const topic = "dev.brewery.Reading.json";

@@ -1,5 +1,5 @@
 /** Joins members of a scene to one multicast network. */
-import type { MulticastGanglion } from "../../../src/ganglion/multicast.ts";
+import type { MulticastGanglion } from "../../../src/ganglion/multicast/index.ts";
 import { MulticastNodes } from "../multicast-nodes.ts";
 import { textNeuron } from "../neurons.ts";
 import type { Member } from "./scene.ts";

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { createRecordingFile } from "../../../src/tools/record/file/writer.ts";
+import { createRecordingFile } from "../../../src/record/file/writer.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import { bytesOf, message, newDirectory, topic } from "../../support/exports.ts";
 

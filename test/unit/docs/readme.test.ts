@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { openable } from "../../../src/ganglion/openable.ts";
+import { openable } from "../../../src/plexus/openable.ts";
 import { commandNamesIn, TestShell } from "../../support/cli/shell.ts";
 
 function textOf(path: string): string {

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { discoveryAdapter } from "../../../src/devices/discovery/adapter.ts";
 import { Flag, Reading } from "../../../src/devices/discovery/types.ts";
-import { Monitor } from "../../../src/tools/monitor/monitor.ts";
+import { Monitor } from "../../../src/inspect/monitor/monitor.ts";
 import { contentsOf, startAdapter } from "../../support/routed.ts";
 import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";

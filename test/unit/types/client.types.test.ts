@@ -1,7 +1,7 @@
 /** The types of a client. Only `tsc` checks this file, because vitest removes the types. */
 import { expectTypeOf, test } from "vitest";
 import type { Client } from "../../../src/client/index.ts";
-import type { WebSocketGanglion } from "../../../src/ganglion/websocket.ts";
+import type { WebSocketGanglion } from "../../../src/ganglion/websocket/index.ts";
 import type { Neuron, Plexus, Question, State } from "../../../src/index.ts";
 import type { ClientServer } from "../../../src/server/clients/index.ts";
 

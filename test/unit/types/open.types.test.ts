@@ -2,12 +2,12 @@
  * The types that `openGanglion` returns. Only `tsc` checks this file, because vitest removes the types.
  */
 import { describe, expectTypeOf, test } from "vitest";
+import type { NatsGanglion } from "../../../src/brokers/nats/index.ts";
 import type { Ganglion } from "../../../src/core/ganglion.ts";
-import type { MulticastGanglion } from "../../../src/ganglion/multicast.ts";
-import type { NatsGanglion } from "../../../src/ganglion/nats.ts";
-import { type OpenOptions, openGanglion } from "../../../src/ganglion/open.ts";
-import type { PairGanglion } from "../../../src/ganglion/pair.ts";
-import type { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
+import type { MulticastGanglion } from "../../../src/ganglion/multicast/index.ts";
+import type { PairGanglion } from "../../../src/ganglion/pair/index.ts";
+import type { PubSubGanglion } from "../../../src/ganglion/pubsub/index.ts";
+import { type OpenOptions, openGanglion } from "../../../src/plexus/open-ganglion.ts";
 
 type Body = (port: number, text: string, options: OpenOptions) => unknown;
 

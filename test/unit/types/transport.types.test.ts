@@ -13,7 +13,7 @@ import {
   type ControlLink,
 } from "../../../src/ganglion/control/connection-control.ts";
 import { CustomGanglion } from "../../../src/ganglion/custom.ts";
-import { PairGanglion } from "../../../src/ganglion/pair.ts";
+import { PairGanglion } from "../../../src/ganglion/pair/index.ts";
 import { TransportGanglion, WireSynapse } from "../../../src/ganglion/transport.ts";
 
 /** Implements every abstract member except `plexusTalk`. */

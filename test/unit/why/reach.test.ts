@@ -2,9 +2,9 @@
 import { expect, test } from "vitest";
 import { examineInterface } from "../../../src/cli/commands/doctor/multicast-checks.ts";
 import { incidentOf } from "../../../src/ganglion/mesh/problems.ts";
-import { pathFinding } from "../../../src/tools/network/why/path-finding.ts";
-import { reachFindings } from "../../../src/tools/network/why/reach-findings.ts";
-import type { TopicSnapshot } from "../../../src/tools/network/why/topic-snapshot.ts";
+import { pathFinding } from "../../../src/inspect/network/why/path-finding.ts";
+import { reachFindings } from "../../../src/inspect/network/why/reach-findings.ts";
+import type { TopicSnapshot } from "../../../src/inspect/network/why/topic-snapshot.ts";
 import { pretendInterfaces } from "../../support/host-interfaces.ts";
 
 /** @param members For each name, the members that it is connected to. */

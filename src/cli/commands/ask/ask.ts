@@ -2,12 +2,12 @@
 
 import { NoAnswerError, Plexus, stringCodec, UsageError } from "plexo";
 import { Network } from "plexo/network";
-import { traitsOf } from "../../../ganglion/openable.ts";
+import { payloadFormatOf } from "../../../inspect/schemas/payload-format.ts";
+import { traitsOf } from "../../../plexus/openable.ts";
 import { Catalog, type EncodedRequest } from "../../../server/catalog/catalog.ts";
 import { rawQuestion } from "../../../server/catalog/raw-question.ts";
 import { Rejection } from "../../../server/catalog/rejection.ts";
 import { ServedType } from "../../../server/catalog/served-type.ts";
-import { payloadFormatOf } from "../../../tools/schemas/payload-format.ts";
 import { closeListener } from "../../connect/listen.ts";
 import { ProgramFinder } from "../../connect/program-finder.ts";
 import { chooseVia, joinAll } from "../../connect/via.ts";

@@ -1,10 +1,7 @@
-/** What a bridge needs for MQTT devices: room for their values, and the module of `--routes`. */
+/** What a bridge needs for MQTT devices: their URL parameters, and the module of `--routes`. */
 import { type OpenOptions, UsageError } from "plexo";
 import { because } from "../../../util/text/failure-reason.ts";
 import { importFile } from "../../input/import-file.ts";
-
-/** A bridge keeps the values of all devices: as many as a subscriber holds of one type. */
-export const keptByBridge = { keysMax: 100_000, bytesMax: 134_217_728 } as const;
 
 /** The first MQTT URL. */
 export function brokerUrlIn(urls: readonly string[]): string | undefined {

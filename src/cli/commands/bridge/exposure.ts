@@ -1,6 +1,6 @@
 /** Decides which topics `plexo bridge` and `plexo serve` forward between a protected network and an open one. */
 import { UsageError } from "plexo";
-import { traitsOf } from "../../../ganglion/openable.ts";
+import { traitsOf } from "../../../plexus/openable.ts";
 import { withLoginHidden } from "../../connect/via.ts";
 import type { Shell } from "../../shell.ts";
 import { brokerUrlIn, readsDevices } from "./devices.ts";

@@ -2,7 +2,7 @@
 import { stat } from "node:fs/promises";
 import { ClosedError, type Ganglion, Plexus, UsageError } from "plexo";
 import { Network } from "plexo/network";
-import { traitsOf } from "../../../ganglion/openable.ts";
+import { traitsOf } from "../../../plexus/openable.ts";
 import type { NetworkOptions } from "../../../server/console/backend.ts";
 import type { LogOptions } from "../../../server/console/recording-loader.ts";
 import { startConsole } from "../../../server/console/server.ts";

@@ -1,6 +1,6 @@
 /** Tracks which transports fail now. Incidents report failures, but no event reports a recovery. */
 import type { Ganglion, Incident, Plexus } from "plexo";
-import { traitsOf } from "../../../ganglion/openable.ts";
+import { traitsOf } from "../../../plexus/openable.ts";
 
 interface Trouble {
   readonly text: string;

@@ -1,8 +1,8 @@
 /** `plexo echo`: prints every message of the given topics as a line of JSON. */
 import { PlexoError, Plexus, TransportError, UsageError } from "plexo";
 import { type MessageEvent, Monitor, type MonitorEvent, type StatusEvent } from "plexo/monitor";
+import { payloadFormatOf } from "../../../inspect/schemas/payload-format.ts";
 import { copyingNeuron } from "../../../server/catalog/raw-question.ts";
-import { payloadFormatOf } from "../../../tools/schemas/payload-format.ts";
 import { makeLatch } from "../../../util/waiting/latch.ts";
 import {
   chooseListenUrls,

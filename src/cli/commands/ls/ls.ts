@@ -2,7 +2,7 @@
 
 import { type Network, type NetworkNode, type NetworkType } from "plexo/network";
 import { idOfSchema } from "plexo/schemas";
-import { placesOf } from "../../../tools/network/network.ts";
+import { placesOf } from "../../../inspect/network/network.ts";
 import {
   reportNothingFound,
   type ViewOptions,

@@ -8,7 +8,7 @@ import {
   type RecordedTopic,
   type Recording,
 } from "plexo/record";
-import { payloadFormatOf } from "../../../tools/schemas/payload-format.ts";
+import { payloadFormatOf } from "../../../inspect/schemas/payload-format.ts";
 import { ProgramFinder } from "../../connect/program-finder.ts";
 import { checkCanSend, chooseVia, joinAll } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";

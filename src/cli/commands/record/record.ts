@@ -6,8 +6,8 @@ import { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Plexus, TransportError, UsageError } from "plexo";
 import { createRecorder, type EventRecorder, type MonitorEvent } from "plexo/record";
-import { Logger } from "../../../tools/record/catch-up/logger.ts";
-import { createRecordingFile } from "../../../tools/record/file/writer.ts";
+import { Logger } from "../../../record/catch-up/logger.ts";
+import { createRecordingFile } from "../../../record/file/writer.ts";
 import {
   chooseListenUrls,
   closeListener,

@@ -7,10 +7,10 @@
  */
 import { CodecError, stringCodec } from "plexo";
 import type { TypeListener } from "plexo/network";
+import type { Misfit } from "../../../inspect/json-check.ts";
+import { disputedIn } from "../../../inspect/schemas/leaves.ts";
+import { payloadFormatOf } from "../../../inspect/schemas/payload-format.ts";
 import type { Format } from "../../../server/catalog/format.ts";
-import type { Misfit } from "../../../tools/json-check.ts";
-import { disputedIn } from "../../../tools/schemas/leaves.ts";
-import { payloadFormatOf } from "../../../tools/schemas/payload-format.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import type { Message } from "../../input/messages.ts";
 import { report, type Shell } from "../../shell.ts";

@@ -1,7 +1,7 @@
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { JsonCheck } from "../../../tools/json-check.ts";
+import { JsonCheck } from "../../../inspect/json-check.ts";
 import { SubscriberModel } from "./subscriber-model.ts";
 
 const idle = { node: "office", reactantCount: 1, deliveredCount: 0, waitingCount: 0 };

@@ -3,7 +3,7 @@
  * that for later messages.
  */
 import type { TypeListener } from "plexo/network";
-import type { Misfit } from "../../../tools/json-check.ts";
+import type { Misfit } from "../../../inspect/json-check.ts";
 
 /**
  * `partly`: one callback of the subscriber refused the message, and another may have received it.

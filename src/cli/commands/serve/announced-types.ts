@@ -1,7 +1,7 @@
 /** A broker may refuse the wildcards of a bridge. The bridge then subscribes to the types that programs announce. */
 import type { Ganglion, Plexus } from "plexo";
 import { Network } from "plexo/network";
-import type { BrokerInterest } from "../../../ganglion/brokered/interest.ts";
+import type { BrokerInterest } from "../../../brokers/shared/interest.ts";
 
 export const announcedTypesNotice =
   "gets only the types that programs announce, and can miss their first messages; " +

@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { UsageError } from "plexo";
 import { checkPattern } from "../../../core/topic.ts";
-import { openable } from "../../../ganglion/openable.ts";
+import { openable } from "../../../plexus/openable.ts";
 import { checkDistinct, withLoginHidden } from "../../connect/via.ts";
 import { parsePositiveDuration } from "../../duration.ts";
 import {

@@ -1,12 +1,12 @@
 /** Reports whether each part of `plexo serve` works: at `/health`, and as a metric. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { waitAtMost } from "../../../core/wait-at-most.ts";
+import { type Sample, textOf } from "../../../inspect/metric-text.ts";
 import { isSameSecret } from "../../../io/websocket-listener.ts";
 import type { Catalog } from "../../../server/catalog/catalog.ts";
 import { tokenOf } from "../../../server/http/access.ts";
 import { Problem } from "../../../server/http/problem.ts";
 import { SentStore } from "../../../server/store/sent-store.ts";
-import { type Sample, textOf } from "../../../tools/metric-text.ts";
 import { report, type Shell } from "../../shell.ts";
 import type { Tokens } from "./access.ts";
 

@@ -2,8 +2,8 @@
 import { hostname } from "node:os";
 import { Plexus } from "plexo";
 import { Monitor, type MonitorEvent } from "plexo/monitor";
+import { Logger } from "../../../record/catch-up/logger.ts";
 import type { SharedMonitor } from "../../../server/console/backend.ts";
-import { Logger } from "../../../tools/record/catch-up/logger.ts";
 import { makeLatch } from "../../../util/waiting/latch.ts";
 import { report, type Shell } from "../../shell.ts";
 import type { Log } from "./log.ts";

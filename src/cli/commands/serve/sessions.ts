@@ -6,10 +6,10 @@ import { readFile, writeFile } from "node:fs/promises";
 import { fileExists } from "../../../io/large-file.ts";
 import { isId } from "../../../protocol/client/check-header.ts";
 import type { Session } from "../../../server/clients/sessions.ts";
+import { pathBesideLog } from "../../../server/path-beside-log.ts";
 import { isObject } from "../../../util/checks/is-object.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import { report, type Shell } from "../../shell.ts";
-import { pathBesideLog } from "./path-beside-log.ts";
 
 /** After a crash, the file is that of an earlier run. Its numbers are then too low, which loses nothing. */
 export async function readSessions(logPath: string, shell: Shell): Promise<Session[]> {

@@ -5,7 +5,7 @@
 import { type Ganglion, UsageError } from "plexo";
 import type { MulticastInterface } from "plexo/epgm";
 import type { Finding } from "plexo/network";
-import { traitsOf } from "../../../ganglion/openable.ts";
+import { traitsOf } from "../../../plexus/openable.ts";
 import { listenerOf } from "../../connect/observe.ts";
 import type { Finding as MachineFinding } from "../doctor/finding.ts";
 import { examineFirewall } from "../doctor/firewall/check.ts";

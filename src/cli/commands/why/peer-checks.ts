@@ -1,7 +1,7 @@
 /** Explains peers that do not reply: a paused program, or a firewall that drops the connection. */
 import { connect } from "node:net";
 import type { Finding } from "plexo/network";
-import { traitsOf } from "../../../ganglion/openable.ts";
+import { traitsOf } from "../../../plexus/openable.ts";
 
 /** Connecting on a local network takes much less than this. */
 const connectMs = 500;

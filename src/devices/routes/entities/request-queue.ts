@@ -3,7 +3,7 @@
  * and a broker that ends the connection shows which request it forbids.
  */
 
-import type { DeviceHost } from "../../../ganglion/mqtt/devices.ts";
+import type { DeviceHost } from "../../../brokers/mqtt/devices.ts";
 import { nextImmediate } from "../../../io/immediate.ts";
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import { because } from "../../../util/text/failure-reason.ts";

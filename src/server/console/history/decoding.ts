@@ -1,7 +1,7 @@
 /** Holds the decoder of one codec and schema, which may still be loading. */
 import type { SchemaText } from "plexo/network";
 import { type Decoder } from "plexo/schemas";
-import { payloadFormatOf } from "../../../tools/schemas/payload-format.ts";
+import { payloadFormatOf } from "../../../inspect/schemas/payload-format.ts";
 import { loadSharedDecoder, sharedDecoderOf } from "../../catalog/shared-decoding.ts";
 import { limits } from "./limits.ts";
 

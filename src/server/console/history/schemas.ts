@@ -1,7 +1,7 @@
 /** Stores each announced schema once, and loads one decoder for each codec and schema. */
 import type { SchemaText } from "plexo/network";
 import { idOfSchema, readFields, type SchemaField } from "plexo/schemas";
-import { type PayloadFormat } from "../../../tools/schemas/payload-format.ts";
+import { type PayloadFormat } from "../../../inspect/schemas/payload-format.ts";
 import { Decoding } from "./decoding.ts";
 
 export interface KnownSchema {

@@ -1,5 +1,5 @@
 /** The plotted values of one sender, key and schema. A track outlives the messages and their sender. */
-import { isOverduePause } from "../../../tools/monitor/reading-time.ts";
+import { isOverduePause } from "../../../inspect/monitor/reading-time.ts";
 import { Expiry } from "./expiry.ts";
 import type { FieldNode } from "./field.ts";
 import { limits } from "./limits.ts";

@@ -1,5 +1,5 @@
 /** Makes a stored payload readable. */
-import { textDecoderOf } from "../../../tools/schemas/payload-decoder.ts";
+import { textDecoderOf } from "../../../inspect/schemas/payload-decoder.ts";
 import type { Content } from "../api.ts";
 import type { StoredMessage } from "../history/chunk.ts";
 import { isTooLargeUnpacked, reasonOf } from "../history/decoding.ts";

@@ -1,7 +1,7 @@
 /** Judges stored values by the type that the server has declared. */
 import type { Neuron } from "plexo";
 import type { SchemaText } from "plexo/network";
-import { readingTimeOf } from "../../../tools/monitor/reading-time.ts";
+import { readingTimeOf } from "../../../inspect/monitor/reading-time.ts";
 import { decideCurrent, type ValueStatus } from "../../catalog/current-value.ts";
 import { Rejection, type RejectionCode } from "../../catalog/rejection.ts";
 import type { StoredMessage } from "../history/chunk.ts";

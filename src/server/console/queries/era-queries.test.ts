@@ -6,7 +6,7 @@ import { openRecording, repairRecording } from "plexo/record";
 import { expect, onTestFinished, test } from "vitest";
 import { keptByTank, topic } from "../../../../test/support/console/events.ts";
 import { newFolder } from "../../../../test/support/console/recordings.ts";
-import { createRecordingFile } from "../../../tools/record/file/writer.ts";
+import { createRecordingFile } from "../../../record/file/writer.ts";
 import { Eras } from "../eras.ts";
 import { withLocalTimes } from "../format.ts";
 import { Store } from "../history/store.ts";

@@ -1,6 +1,6 @@
 /** Who sends and receives each type. */
 import type { TypeListener } from "plexo/network";
-import type { Trouble } from "../../../tools/network/network.ts";
+import type { Trouble } from "../../../inspect/network/network.ts";
 import type { Graph, GraphLink, GraphProgram, GraphType, Input } from "../api.ts";
 import { partsOf } from "../history/topic-parts.ts";
 import type { Context, KnownType } from "./context.ts";

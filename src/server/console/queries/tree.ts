@@ -1,6 +1,6 @@
 /** The list of types. It is rebuilt only when something has changed. */
 import { createHash } from "node:crypto";
-import { payloadFormatOf } from "../../../tools/schemas/payload-format.ts";
+import { payloadFormatOf } from "../../../inspect/schemas/payload-format.ts";
 import type { Input, Tree, TreeType } from "../api.ts";
 import { partsOf } from "../history/topic-parts.ts";
 import type { Context, KnownType } from "./context.ts";

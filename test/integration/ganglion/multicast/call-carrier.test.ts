@@ -4,7 +4,7 @@ import { Namespace } from "../../../../src/core/namespace.ts";
 import { Neuron } from "../../../../src/core/neuron.ts";
 import { Question } from "../../../../src/core/question.ts";
 import { ControlPlane } from "../../../../src/ganglion/multicast/control-plane.ts";
-import { openGanglion } from "../../../../src/ganglion/open.ts";
+import { openGanglion } from "../../../../src/plexus/open-ganglion.ts";
 import { freePort } from "../../../support/free-port.ts";
 import { openPair, openPlexus } from "../../../support/joined.ts";
 

@@ -5,9 +5,9 @@ import { Namespace } from "../../../../src/core/namespace.ts";
 import { Neuron } from "../../../../src/core/neuron.ts";
 import { EpgmNode } from "../../../../src/ganglion/epgm/node.ts";
 import { NodeSockets } from "../../../../src/ganglion/multicast/node-sockets.ts";
+import { Network } from "../../../../src/inspect/network/index.ts";
 import { Plexus } from "../../../../src/plexus/plexus.ts";
 import { until } from "../../../../src/testing/until.ts";
-import { Network } from "../../../../src/tools/network/index.ts";
 import { incidentsAt, MulticastNodes } from "../../../support/multicast-nodes.ts";
 import { needs } from "../../../support/platform.ts";
 

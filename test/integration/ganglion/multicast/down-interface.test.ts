@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { MulticastGanglion } from "../../../../src/ganglion/multicast.ts";
+import { MulticastGanglion } from "../../../../src/ganglion/multicast/index.ts";
 import { findMulticastInterface } from "../../../../src/io/multicast-interface.ts";
 import { pretendInterfaces } from "../../../support/host-interfaces.ts";
 

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { expect, onTestFinished, test } from "vitest";
-import { NatsGanglion } from "../../../../src/ganglion/nats.ts";
+import { NatsGanglion } from "../../../../src/brokers/nats/index.ts";
 import { idTextOf } from "../../../../src/protocol/nats-headers.ts";
 import { until } from "../../../../src/testing/until.ts";
 

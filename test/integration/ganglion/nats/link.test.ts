@@ -2,10 +2,10 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { linkOptionsOf } from "../../../../src/ganglion/nats/client-options.ts";
-import { NatsLink } from "../../../../src/ganglion/nats/link.ts";
-import { loadNats } from "../../../../src/ganglion/nats/load-library.ts";
-import { NatsGanglion } from "../../../../src/ganglion/nats.ts";
+import { linkOptionsOf } from "../../../../src/brokers/nats/client-options.ts";
+import { NatsGanglion } from "../../../../src/brokers/nats/index.ts";
+import { NatsLink } from "../../../../src/brokers/nats/link.ts";
+import { loadNats } from "../../../../src/brokers/nats/load-library.ts";
 import { until } from "../../../../src/testing/until.ts";
 
 /** A server that greets so many connections, and has nothing to say to those that come later. */

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { stringCodec } from "../../../../src/codec/string.ts";
 import { Namespace } from "../../../../src/core/namespace.ts";
 import { Neuron } from "../../../../src/core/neuron.ts";
-import { PairGanglion } from "../../../../src/ganglion/pair.ts";
+import { PairGanglion } from "../../../../src/ganglion/pair/index.ts";
 import { systemClock } from "../../../../src/io/clock.ts";
 import { Plexus } from "../../../../src/plexus/plexus.ts";
 import { until } from "../../../../src/testing/until.ts";

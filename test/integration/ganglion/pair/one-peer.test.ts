@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { stringCodec } from "../../../../src/codec/string.ts";
 import { Namespace } from "../../../../src/core/namespace.ts";
 import { Neuron } from "../../../../src/core/neuron.ts";
-import { PairGanglion, type PairOptions } from "../../../../src/ganglion/pair.ts";
+import { PairGanglion, type PairOptions } from "../../../../src/ganglion/pair/index.ts";
 import { turn, until } from "../../../../src/testing/until.ts";
 import { TransportError } from "../../../../src/util/errors.ts";
 import { makeLatch, outcomeOf } from "../../../support/notebook.ts";

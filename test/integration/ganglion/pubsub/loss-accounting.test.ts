@@ -6,7 +6,7 @@ import { Namespace } from "../../../../src/core/namespace.ts";
 import { Neuron } from "../../../../src/core/neuron.ts";
 import { sumOf } from "../../../../src/core/stats.ts";
 import type { Subscription } from "../../../../src/core/subscription.ts";
-import type { PubSubGanglion } from "../../../../src/ganglion/pubsub.ts";
+import type { PubSubGanglion } from "../../../../src/ganglion/pubsub/index.ts";
 import { turn } from "../../../../src/testing/until.ts";
 import { addressOf, PubSubNodes } from "../../../support/pubsub-nodes.ts";
 import { tries } from "../../../support/tries.ts";

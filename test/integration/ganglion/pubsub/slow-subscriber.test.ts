@@ -4,7 +4,7 @@ import { bytesCodec } from "../../../../src/codec/bytes.ts";
 import { Namespace } from "../../../../src/core/namespace.ts";
 import { Neuron } from "../../../../src/core/neuron.ts";
 import type { QueuePolicy } from "../../../../src/core/queue.ts";
-import type { PubSubGanglion } from "../../../../src/ganglion/pubsub.ts";
+import type { PubSubGanglion } from "../../../../src/ganglion/pubsub/index.ts";
 import { turn, until } from "../../../../src/testing/until.ts";
 import { BareSubscriber, plexo } from "../../../support/bare-subscriber.ts";
 import { outcomeOf } from "../../../support/notebook.ts";

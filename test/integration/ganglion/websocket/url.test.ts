@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { openGanglion } from "../../../../src/ganglion/open.ts";
+import type { WebSocketGanglion } from "../../../../src/ganglion/websocket/index.ts";
+import type { WebSocketServerGanglion } from "../../../../src/ganglion/websocket/server.ts";
 import { webSocketUrls } from "../../../../src/ganglion/websocket/url.ts";
-import type { WebSocketGanglion } from "../../../../src/ganglion/websocket.ts";
-import type { WebSocketServerGanglion } from "../../../../src/ganglion/websocket-server.ts";
+import { openGanglion } from "../../../../src/plexus/open-ganglion.ts";
 import { UsageError } from "../../../../src/util/errors.ts";
 import { makeCertificates } from "../../../services/nats/certificates.ts";
 

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { bytesCodec } from "../../../../src/codec/bytes.ts";
 import { Namespace } from "../../../../src/core/namespace.ts";
 import { Neuron } from "../../../../src/core/neuron.ts";
-import { PairGanglion } from "../../../../src/ganglion/pair.ts";
-import { PubSubGanglion } from "../../../../src/ganglion/pubsub.ts";
+import { PairGanglion } from "../../../../src/ganglion/pair/index.ts";
+import { PubSubGanglion } from "../../../../src/ganglion/pubsub/index.ts";
 import { until } from "../../../../src/testing/until.ts";
 import { type IncidentLog, incidentsOf } from "../../../support/pairs.ts";
 

@@ -2,12 +2,12 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../../src/codec/json.ts";
 import { Namespace } from "../../../../src/core/namespace.ts";
 import { Neuron } from "../../../../src/core/neuron.ts";
-import { PairGanglion } from "../../../../src/ganglion/pair.ts";
+import { PairGanglion } from "../../../../src/ganglion/pair/index.ts";
+import { Monitor } from "../../../../src/inspect/monitor/monitor.ts";
+import { Network } from "../../../../src/inspect/network/network.ts";
 import { sendCloseNotices } from "../../../../src/plexus/control/close-notice.ts";
 import { Plexus } from "../../../../src/plexus/plexus.ts";
 import { until } from "../../../../src/testing/until.ts";
-import { Monitor } from "../../../../src/tools/monitor/monitor.ts";
-import { Network } from "../../../../src/tools/network/network.ts";
 import { MulticastNodes } from "../../../support/multicast-nodes.ts";
 
 const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), {

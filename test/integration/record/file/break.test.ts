@@ -1,8 +1,8 @@
 import { rm, truncate, writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
-import { partPath } from "../../../../src/tools/record/file/part-names.ts";
-import { openRecording } from "../../../../src/tools/record/file/recording.ts";
-import { createRecorder } from "../../../../src/tools/record/recorder/recorder.ts";
+import { partPath } from "../../../../src/record/file/part-names.ts";
+import { openRecording } from "../../../../src/record/file/recording.ts";
+import { createRecorder } from "../../../../src/record/recorder/recorder.ts";
 import { eventsOf, message, startMs, temporaryPath } from "../../../support/recording-files.ts";
 
 const minuteMs = 60_000;

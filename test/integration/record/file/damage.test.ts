@@ -2,10 +2,10 @@ import { chmod, readdir, readFile, stat, symlink, writeFile } from "node:fs/prom
 import { dirname } from "node:path";
 import { McapIndexedReader, McapWriter, TempBuffer } from "@mcap/core";
 import { expect, test } from "vitest";
-import { partPath } from "../../../../src/tools/record/file/part-names.ts";
-import { openRecording } from "../../../../src/tools/record/file/recording.ts";
-import { repairRecording } from "../../../../src/tools/record/file/repair.ts";
-import { createRecorder } from "../../../../src/tools/record/recorder/recorder.ts";
+import { partPath } from "../../../../src/record/file/part-names.ts";
+import { openRecording } from "../../../../src/record/file/recording.ts";
+import { repairRecording } from "../../../../src/record/file/repair.ts";
+import { createRecorder } from "../../../../src/record/recorder/recorder.ts";
 import { StoreError } from "../../../../src/util/errors.ts";
 import { eventsOf, message, temporaryPath, writeChunks } from "../../../support/recording-files.ts";
 

@@ -1,6 +1,6 @@
 import { copyFile } from "node:fs/promises";
 import { expect, test } from "vitest";
-import { createRecorder, openRecording } from "../../../../src/tools/record/index.ts";
+import { createRecorder, openRecording } from "../../../../src/record/index.ts";
 import { eventsOf, message, startMs, temporaryPath } from "../../../support/recording-files.ts";
 import { storedPath } from "../../../support/stored/files.ts";
 

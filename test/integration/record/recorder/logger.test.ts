@@ -17,12 +17,12 @@ import { join } from "node:path";
 import process from "node:process";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { systemClock } from "../../../../src/io/clock.ts";
+import { partPath } from "../../../../src/record/file/part-names.ts";
+import { createWriter } from "../../../../src/record/file/writer.ts";
+import { createRecorder, openRecording } from "../../../../src/record/index.ts";
+import { Destination } from "../../../../src/record/recorder/destination.ts";
+import { settingsOf } from "../../../../src/record/recorder/options.ts";
 import { Random } from "../../../../src/testing/random.ts";
-import { partPath } from "../../../../src/tools/record/file/part-names.ts";
-import { createWriter } from "../../../../src/tools/record/file/writer.ts";
-import { createRecorder, openRecording } from "../../../../src/tools/record/index.ts";
-import { Destination } from "../../../../src/tools/record/recorder/destination.ts";
-import { settingsOf } from "../../../../src/tools/record/recorder/options.ts";
 import { needs } from "../../../support/platform.ts";
 import { eventsOf, message, startMs } from "../../../support/recording-files.ts";
 

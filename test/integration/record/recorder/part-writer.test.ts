@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createRecorder } from "../../../../src/tools/record/recorder/recorder.ts";
+import { createRecorder } from "../../../../src/record/recorder/recorder.ts";
 import { eventsOf, message, temporaryPath } from "../../../support/recording-files.ts";
 
 test("a withdrawal between two saves reaches the reader of all parts", async () => {

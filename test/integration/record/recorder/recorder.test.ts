@@ -21,8 +21,8 @@ import {
   StoreError,
   UsageError,
 } from "../../../../src/index.ts";
-import { partPath } from "../../../../src/tools/record/file/part-names.ts";
-import { createRecorder, openRecording, record } from "../../../../src/tools/record/index.ts";
+import { partPath } from "../../../../src/record/file/part-names.ts";
+import { createRecorder, openRecording, record } from "../../../../src/record/index.ts";
 import { needs } from "../../../support/platform.ts";
 
 const startMs = Date.UTC(2026, 0, 1);

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readXlsx } from "hucre/xlsx";
 import { expect, test } from "vitest";
-import { createRecordingFile } from "../../../../src/tools/record/file/writer.ts";
+import { createRecordingFile } from "../../../../src/record/file/writer.ts";
 import { newFolder } from "../../../support/console/recordings.ts";
 import { startConsole } from "../../../support/console/running-console.ts";
 import { useBrowser } from "../harness.ts";
