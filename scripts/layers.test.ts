@@ -5,7 +5,6 @@ test.each([
   ["plexus/routes.ts", "core/neuron.ts"],
   ["ganglion/pair/index.ts", "ganglion/curve/option.ts"],
   ["codec/json.ts", "codec/data/validation-steps.ts"],
-  ["ganglion/pair/warm-up.ts", "plexus/plexus.ts"],
   ["cli/main.ts", "util/text/one-line.ts"],
 ])("%s may import %s", (from, to) => {
   expect(objectionTo(from, to)).toBeUndefined();

@@ -47,7 +47,6 @@ import { PairLink } from "./link.ts";
 import { type AnyPairOptions, type PairOptions, pairOptionTable } from "./options.ts";
 import { PeerSlot, type PeerSlotOwner } from "./peer-slot.ts";
 import { PairSynapse } from "./synapse.ts";
-import { warmUpSoon } from "./warm-up.ts";
 
 export type { IpcAddress, StreamAddress, TcpAddress } from "../../io/address.ts";
 export type { Curve } from "../curve/option.ts";
@@ -137,7 +136,6 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   #connect(): Promise<void> {
     this.#isConnecting = true;
     this.#connector = new Connector(this.#address, this.#connectionOptions, this.#endpointOwner());
-    warmUpSoon();
     return Promise.resolve();
   }
 
@@ -147,7 +145,6 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.#address = listener.address;
     this.rename(nameOf(listener.address, false));
     if (!this.#referenced) listener.unref();
-    warmUpSoon();
   }
 
   /**
