@@ -1,8 +1,8 @@
 /** Routes in a real plexus, with a clock and a broker connection that the test controls. */
 
-import type { Broker, BrokerMessage, DeviceAdapter } from "../../src/brokers/mqtt/devices.ts";
 import type { Neuron } from "../../src/core/neuron.ts";
 import type { State, StateEntry } from "../../src/core/state.ts";
+import type { Broker, BrokerMessage, DeviceAdapter } from "../../src/devices/host.ts";
 import { routesAdapter } from "../../src/devices/routes/adapter.ts";
 import { type FirmwareOptions, firmwaresOf } from "../../src/devices/routes/devices/firmwares.ts";
 import type { Route } from "../../src/devices/routes/index.ts";

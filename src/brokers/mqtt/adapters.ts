@@ -3,6 +3,7 @@
 import type { Impulse } from "../../core/impulse.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import { DeviceEvent, Entity, Flag, Reading, Text } from "../../devices/discovery/types.ts";
+import type { DeviceAdapter, DeviceHost, RunningAdapter } from "../../devices/host.ts";
 import { routesAdapter } from "../../devices/routes/adapter.ts";
 import type { Firmware } from "../../devices/routes/devices/firmware.ts";
 import { firmwaresOf, isRoutedEntity } from "../../devices/routes/devices/firmwares.ts";
@@ -14,7 +15,6 @@ import { checkRange } from "../../util/checks/ranges.ts";
 import { UsageError } from "../../util/errors.ts";
 import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import { DeviceHint, wantsDeviceHint } from "./device-hint.ts";
-import type { DeviceAdapter, DeviceHost, RunningAdapter } from "./devices.ts";
 import type { MqttLink } from "./link.ts";
 import type { MqttOptions } from "./options.ts";
 import { overheadOf } from "./properties.ts";

@@ -7,8 +7,8 @@
  */
 
 import { quoted } from "../../devices/discovery/template/values.ts";
+import type { DeviceHost } from "../../devices/host.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
-import type { DeviceHost } from "./devices.ts";
 import type { MqttLink } from "./link.ts";
 import { hasLogin, type MqttOptions } from "./options.ts";
 import type { Subscriber } from "./subscription-table.ts";

@@ -3,11 +3,11 @@
 import { dropIncident, failureIncident, type Incident } from "../../core/incident.ts";
 import { BoundedQueue } from "../../core/queue.ts";
 import { Counters } from "../../core/stats.ts";
+import type { Broker, BrokerMessage, BrokerSubscription } from "../../devices/host.ts";
 import { TransportError } from "../../util/errors.ts";
 import { callSafely } from "../../util/waiting/call-safely.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
 import { type Outcome, queueRemedy } from "./connection.ts";
-import type { Broker, BrokerMessage, BrokerSubscription } from "./devices.ts";
 import type { MqttLink } from "./link.ts";
 import { overheadOf } from "./properties.ts";
 import type { Subscriber } from "./subscription-table.ts";

@@ -2,12 +2,12 @@
 
 import { type Incident, reportUnhandled } from "../../core/incident.ts";
 import { closeWithin } from "../../core/linger.ts";
+import type { Broker } from "../../devices/host.ts";
 import { schemeOf, urlError } from "../../ganglion/url.ts";
 import { systemClock } from "../../io/clock.ts";
 import { checkOptions } from "../../util/checks/options.ts";
 import { UsageError } from "../../util/errors.ts";
 import { linkOptionsOf, type Will } from "./client-options.ts";
-import type { Broker } from "./devices.ts";
 import { MqttLink } from "./link.ts";
 import { LinkBroker } from "./link-broker.ts";
 import { connectionOptionTable, type MqttConnectionOptions } from "./options.ts";

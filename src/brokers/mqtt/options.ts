@@ -1,4 +1,4 @@
-/** The options of an MQTT ganglion. They have their own file because `mqtt.ts` loads socket modules. */
+/** The options of an MQTT ganglion. They have their own file because `index.ts` loads socket modules. */
 
 import { type QueueOptions, queueOptionTable } from "../../core/queue.ts";
 import type { TraceContext } from "../../core/trace-context.ts";

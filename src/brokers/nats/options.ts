@@ -1,5 +1,5 @@
 /**
- * The options of a NATS ganglion. They have their own file because `nats.ts` loads socket modules.
+ * The options of a NATS ganglion. They have their own file because `index.ts` loads socket modules.
  */
 
 import { type QueueOptions, queueOptionTable } from "../../core/queue.ts";

@@ -1,11 +1,11 @@
 /** Follows the value and the availability of one entity, and keeps them in the plexus. */
 
-import type { DeviceHost } from "../../brokers/mqtt/devices.ts";
 import type { DropReason } from "../../core/incident.ts";
 import { Alarm } from "../../io/alarm.ts";
 import { systemClock } from "../../io/clock.ts";
 import { ClosedError, CodecError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
+import type { DeviceHost } from "../host.ts";
 import { silentMsOf } from "../silence-limit.ts";
 import type { Definition, DeviceInfo, Source } from "./definition.ts";
 import type { Value } from "./platforms.ts";

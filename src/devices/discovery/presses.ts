@@ -5,10 +5,11 @@
  * within a second, the first counts, provided that the trigger's type, subtype or payload contains
  * the event type.
  */
-import type { DeviceHost } from "../../brokers/mqtt/devices.ts";
+
 import { systemClock } from "../../io/clock.ts";
 import { ClosedError, CodecError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
+import type { DeviceHost } from "../host.ts";
 import type { Definition, DeviceInfo } from "./definition.ts";
 import { pressesMax, pressPairMs } from "./limits.ts";
 import type { Occurrence } from "./rules.ts";

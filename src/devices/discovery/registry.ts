@@ -1,9 +1,9 @@
 /** The table of entities: applies new, changed and removed configs, within the limits. */
 
-import type { DeviceHost } from "../../brokers/mqtt/devices.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
 import { CodecError, UsageError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
+import type { DeviceHost } from "../host.ts";
 import { type Component, componentsOf } from "./config.ts";
 import { type Definition, type DeviceInfo, define } from "./definition.ts";
 import { type EntityHost, TrackedEntity } from "./entity.ts";

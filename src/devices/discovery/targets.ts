@@ -1,6 +1,6 @@
 /** What commands and fail-safes need of a device, whether it is discovered or routed. */
 
-import type { DeviceHost } from "../../brokers/mqtt/devices.ts";
+import type { DeviceHost } from "../host.ts";
 import type { Definition } from "./definition.ts";
 import type { Value } from "./platforms.ts";
 

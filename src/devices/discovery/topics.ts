@@ -1,16 +1,11 @@
 /** The subscriptions to devices' topics: one for each topic, however many entities read it. */
 
-import type {
-  Broker,
-  BrokerMessage,
-  BrokerSubscription,
-  DeviceHost,
-} from "../../brokers/mqtt/devices.ts";
-import { type Arrival, Replays } from "../../brokers/mqtt/replays.ts";
 import { readUtf8 } from "../../codec/utf8.ts";
 import { systemClock } from "../../io/clock.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
 import { CodecError } from "../../util/errors.ts";
+import type { Broker, BrokerMessage, BrokerSubscription, DeviceHost } from "../host.ts";
+import { type Arrival, Replays } from "../replays.ts";
 import { lastPayloadsLengthMax, stateBytesMax, topicsMax } from "./limits.ts";
 import type { Input } from "./template/expression.ts";
 import { readJson } from "./template/json.ts";

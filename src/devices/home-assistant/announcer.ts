@@ -1,6 +1,5 @@
 /** Announcer: connects the states of a plexus with Home Assistant's topics on a broker. */
 
-import type { Broker, BrokerMessage } from "../../brokers/mqtt/devices.ts";
 import {
   type DropReason,
   dropIncident,
@@ -12,6 +11,7 @@ import { background, timerMsMax } from "../../io/clock.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { CodecError, UsageError } from "../../util/errors.ts";
 import { isThenable } from "../../util/waiting/thenable.ts";
+import type { Broker, BrokerMessage } from "../host.ts";
 import type { Announcement, AnnouncementStats } from "./announcement.ts";
 import { DevicePublisher } from "./device-publisher.ts";
 import type { DeviceType } from "./device-type.ts";

@@ -3,10 +3,10 @@
  * devices, not messages, so a slow or absent broker gets only the latest state of each.
  */
 
-import type { Broker } from "../../brokers/mqtt/devices.ts";
 import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { type Latch, makeLatch } from "../../util/waiting/latch.ts";
+import type { Broker } from "../host.ts";
 import { valueAt } from "./schema-fields.ts";
 import type { Topics } from "./topics.ts";
 

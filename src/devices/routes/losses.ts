@@ -1,6 +1,5 @@
 /** Counts the messages that routes drop, and reports a sample of them as incidents. */
 
-import type { DeviceHost } from "../../brokers/mqtt/devices.ts";
 import { type DropReason, failureIncident } from "../../core/incident.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import { reportOmitted } from "../../core/omitted-members.ts";
@@ -8,6 +7,7 @@ import type { Clock } from "../../io/clock.ts";
 import { TransportError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import { onOneLine } from "../../util/text/one-line.ts";
+import type { DeviceHost } from "../host.ts";
 import type { Route } from "./route.ts";
 
 /** A flooding device must not flood the log. */

@@ -1,4 +1,4 @@
-/** The options of a mesh. They have their own file because `mesh.ts` loads sockets. */
+/** The options of a mesh. They have their own file because `index.ts` loads sockets. */
 
 import type { QueueOptions } from "../../core/queue.ts";
 import type { Seed } from "../../protocol/mesh/membership.ts";

@@ -1,5 +1,5 @@
 /**
- * The options of a multicast node. They have their own file because `multicast.ts` loads socket
+ * The options of a multicast node. They have their own file because `index.ts` loads socket
  * modules.
  */
 

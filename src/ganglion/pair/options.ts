@@ -1,4 +1,4 @@
-/** The options of a pair. They have their own file because `pair.ts` loads sockets. */
+/** The options of a pair. They have their own file because `index.ts` loads sockets. */
 
 import { type QueueOptions, queueOptionTable } from "../../core/queue.ts";
 import type { StreamAddress } from "../../io/address.ts";

@@ -1,4 +1,4 @@
-/** The options of a pub/sub node. They have their own file because `pubsub.ts` loads sockets. */
+/** The options of a pub/sub node. They have their own file because `index.ts` loads sockets. */
 
 import { type QueueOptions, queueOptionTable } from "../../core/queue.ts";
 import type { StreamAddress } from "../../io/address.ts";

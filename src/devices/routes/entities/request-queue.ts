@@ -3,13 +3,13 @@
  * and a broker that ends the connection shows which request it forbids.
  */
 
-import type { DeviceHost } from "../../../brokers/mqtt/devices.ts";
 import { nextImmediate } from "../../../io/immediate.ts";
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import { because } from "../../../util/text/failure-reason.ts";
 import type { Message } from "../../discovery/definition.ts";
 import { entitiesMax } from "../../discovery/limits.ts";
 import { quoted } from "../../discovery/template/values.ts";
+import type { DeviceHost } from "../../host.ts";
 
 /** In a row. One failure may be an outage. */
 export const failuresMax = 2;

@@ -1,7 +1,7 @@
-/** The interfaces between the MQTT ganglion and the code that adapts devices' own topics. */
-import type { DropReason, Incident } from "../../core/incident.ts";
-import type { LocalSender } from "../../core/local-sender.ts";
-import type { Wait } from "../../util/waiting/wait.ts";
+/** The interfaces between a device adapter and the MQTT transport that runs it. */
+import type { DropReason, Incident } from "../core/incident.ts";
+import type { LocalSender } from "../core/local-sender.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 
 export interface BrokerMessage {
   readonly topic: string;

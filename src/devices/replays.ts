@@ -1,6 +1,6 @@
 /** Recognizes the retained messages that a broker replays again, such as after a reconnect. */
-import type { Clock } from "../../io/clock.ts";
-import type { BrokerMessage } from "./devices.ts";
+import type { Clock } from "../io/clock.ts";
+import type { BrokerMessage } from "./host.ts";
 
 /** When a message first arrived. */
 export interface Arrival {
