@@ -4,7 +4,7 @@
  * other, with one instance per type and epoch.
  *
  * `AddressAgreement` dispatches each message to the component that handles it.
- * docs/protocols/consensus.md specifies the rules.
+ * The README of this folder specifies the rules.
  */
 import type { Machine } from "../state-machine.ts";
 import { TokenBucket } from "../token-bucket.ts";
