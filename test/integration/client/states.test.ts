@@ -153,6 +153,18 @@ test("an overdue repeat of a value leaves its key fresh", async () => {
   expect([tanks.fresh("A")?.celsius, tanks.entry("B")?.stale?.reason]).toEqual([10, "delayed"]);
 });
 
+test.each([
+  [10, "delayed"],
+  [11, undefined],
+])("an overdue %i behind an overdue 11 is compared with that", async (celsius, reason) => {
+  const { client, tanks, send } = await start();
+  const block = stopClock();
+  client.react(Tick, () => block(1_000));
+  await send(...ticks(5), entry("A", 11), ...ticks(3), entry("A", celsius));
+  await until(() => tanks.entry("A")?.value.celsius === 11);
+  expect(tanks.entry("A")?.stale?.reason).toBe(reason);
+});
+
 test("a reader that has blocked sees the delay, in each new backlog", async () => {
   const { client, tanks, send } = await start();
   const block = stopClock();
