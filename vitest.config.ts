@@ -36,7 +36,10 @@ const isIsolated = process.env["NETWORK_IS_ISOLATED"] === "true";
 const projects: NonNullable<TestProjectInlineConfiguration["test"]>[] = [
   {
     name: "unit",
-    include: ["{src,console,scripts}/**/*.test.ts", "test/{unit,simulation,fuzz}/**/*.test.ts"],
+    include: [
+      "{src,console,demo,scripts}/**/*.test.ts",
+      "test/{unit,simulation,fuzz}/**/*.test.ts",
+    ],
     setupFiles: [setUp("forbid-io")],
     maxWorkers: availableParallelism(),
     // On a busy machine, a computation of one second can take ten.

@@ -20,7 +20,7 @@ const vitest = "node node_modules/vitest/vitest.mjs run";
 /** Their long tests take half of the time of all. The release step `seeds` runs them. */
 const heaviest = "why/timing|ganglion/memory|conformance/text-formats|fuzz/fuzzer";
 /** vitest would import all files to find the tag. */
-const filesWithLongTests = `$(grep -rlE --include='*.test.ts' 'tags:.*"long"|@module-tag long' src console scripts test | grep -vE '${heaviest}')`;
+const filesWithLongTests = `$(grep -rlE --include='*.test.ts' 'tags:.*"long"|@module-tag long' src console demo scripts test | grep -vE '${heaviest}')`;
 /** Each step is a session, and Linux may share the processors among sessions before it looks at `nice`. */
 const whenIdle = "{ echo 19 > /proc/self/autogroup; } 2>/dev/null; nice -n 19";
 /** Runs a command that sees only its own ports and processes. */

@@ -21,6 +21,7 @@ const closeToNode = [
 ];
 const all = [
   "src/",
+  "demo/",
   "test/unit/",
   "test/integration/",
   "test/services/package/",
@@ -32,7 +33,10 @@ const all = [
  * foreign peers say is tested once: here it would come by the same sockets as what plexo says.
  */
 const sameOnAll = [
-  "src/{codec/json-schema,inspect/monitor,plexus,protocol,testing}/**",
+  "src/{codec/json-schema,inspect/monitor,protocol}/**",
+  "src/plexus/*.test.ts",
+  "src/plexus/!(history|kept|requests)/*.test.ts",
+  "src/testing/!(ganglion-cases).test.ts",
   "test/*/{docs,model,monitor,plexus,scripts,transcripts,types-file,why,zmtp}/**",
 ];
 

@@ -1,4 +1,4 @@
-/** Stale values on real sockets. The rules are tested on a simulated host, in test/unit/kept/. */
+/** Stale values on real sockets. The rules are tested on a simulated host, in src/plexus/kept/. */
 import { Namespace, Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";

@@ -1,6 +1,6 @@
 /**
  * Requests on real sockets: each transport, large replies, and a blocked event loop. Timeouts, closing
- * and topologies are tested on a simulated host, in test/unit/requests/.
+ * and topologies are tested on a simulated host, in src/plexus/requests/.
  */
 import { AnswerError } from "plexo";
 import { expect, test } from "vitest";

@@ -1,6 +1,6 @@
 /**
  * `plexo why` on real sockets. A pause of this process can change the verdict of one run, so each test
- * polls. The verdicts themselves are tested on a simulated host, in test/unit/why/.
+ * polls. The verdicts themselves are tested on a simulated host, in src/inspect/network/why/.
  */
 import { once } from "node:events";
 import { connect } from "node:net";
