@@ -1,12 +1,11 @@
 /**
  * Fuzzes the decoders; see `npm run fuzz "--" --help`. Writes failing inputs to .cache/fuzz.
  */
-import { randomInt } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { createHash, randomInt } from "node:crypto";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { type CaseResult, writeCaseReport } from "../support/case-report.ts";
-import { keep } from "./corpus.ts";
 import { examine } from "./examine.ts";
 import { type Result, runWorker } from "./run-worker.ts";
 import { loadTarget, targetNames } from "./targets.ts";
@@ -90,7 +89,10 @@ function show(targetName: string, result: Result): void {
  * be gone.
  */
 function failureText(targetName: string, { law, message, input }: Failure): string {
-  const path = keep(`.cache/fuzz/${targetName}`, input);
+  const folder = `.cache/fuzz/${targetName}`;
+  const path = `${folder}/${createHash("sha256").update(input).digest("hex").slice(0, 16)}`;
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(path, input);
   const way =
     input.length > 500 ? `--replay ${path}` : `--hex ${Buffer.from(input).toString("hex")}`;
   return `"${law}" is broken by ${input.length} bytes: npm run fuzz "--" ${targetName} ${way}\n${message}`;

@@ -1,4 +1,4 @@
-/** Every decoder of bytes from outside, by the name of its folder in `corpus`. */
+/** Every decoder of bytes from outside, by the name of its file in `corpus`. */
 import type { FuzzTarget } from "./target.ts";
 import type { Conversation } from "./targets/zmtp-session.ts";
 
