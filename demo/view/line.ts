@@ -1,5 +1,5 @@
 /** A line of text for a terminal, in pieces that may be coloured. */
-import * as util from "node:util";
+import { styleText } from "node:util";
 
 type Format = "bold" | "dim" | "green" | "yellow" | "red" | "cyan";
 type Piece = string | { readonly text: string; readonly format: Format };
@@ -30,11 +30,10 @@ export function lineText(line: Line, { colours, columns }: LineOptions): string 
  * Returns whether the stream is a terminal with colours whose user has not disabled them by NO_COLOR.
  */
 export function showsColours(stream: NodeJS.WriteStream): boolean {
-  // Node before 20.12 has no `styleText`; there the text has no colours.
-  return stream.isTTY && stream.hasColors() && "styleText" in util;
+  return stream.isTTY && stream.hasColors();
 }
 
 function painted(format: Format, text: string): string {
   // `showsColours` has already checked the stream.
-  return util.styleText(format, text, { validateStream: false });
+  return styleText(format, text, { validateStream: false });
 }

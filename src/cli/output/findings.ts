@@ -1,4 +1,5 @@
 /** Formats the findings of `plexo doctor` and `plexo why` for a terminal. */
+import util from "node:util";
 import { onOneLine } from "../../util/text/one-line.ts";
 
 /** One finding. */
@@ -16,8 +17,7 @@ export interface TerminalFormat {
 
 const order = ["ok", "unseen", "note", "wrong"] as const;
 
-/** Raw escape codes, because not every Node version that runs this has `styleText`. */
-const colors = { ok: 32, unseen: 36, note: 33, wrong: 31 } as const;
+const colors = { ok: "green", unseen: "cyan", note: "yellow", wrong: "red" } as const;
 
 const indent = 8;
 
@@ -29,7 +29,9 @@ export function formatFindings(entries: readonly Entry[], format: TerminalFormat
 
 function entryOf({ state, text, evidence, remedy }: Entry, format: TerminalFormat): string {
   const label = state.padEnd(indent);
-  const shown = format.hasColor ? `\u001B[${colors[state]}m${label}\u001B[39m` : label;
+  const shown = format.hasColor
+    ? util.styleText(colors[state], label, { validateStream: false })
+    : label;
   // On a terminal, findings that are ok need no evidence.
   const details = state === "ok" ? [] : [evidence, remedy && `→ ${remedy}`];
   const lines = [text, ...details.filter((each) => each !== undefined)].flatMap((each) => {

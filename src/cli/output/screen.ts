@@ -1,5 +1,7 @@
 /** A region of a terminal that is redrawn in place, while errors appear above it. */
+
 import { Writable } from "node:stream";
+import util from "node:util";
 import type { Shell } from "../shell.ts";
 import { widthOf } from "./table.ts";
 
@@ -31,7 +33,8 @@ export class Screen {
   }
 
   get hasColor(): boolean {
-    return !this.#isDumb && !this.#shell.env["NO_COLOR"];
+    // Node before 20.12 lacks `styleText`, and `plexo doctor` must run there to report the version.
+    return !this.#isDumb && !this.#shell.env["NO_COLOR"] && "styleText" in util;
   }
 
   /** Whether new lines overwrite the previous ones, rather than follow them. */

@@ -92,9 +92,9 @@ describe("a table", () => {
     const isFaint = ({ rate }) => rate === 0;
     const options = { width: 80, hasColor: true, isFaint };
     expect(tableOf([row("a.B"), row("c.D", 0)], columns, options)).toEqual([
-      "\u001b[1mtopic  rate  codec\u001b[0m",
+      "\u001b[1mtopic  rate  codec\u001b[22m",
       "a.B       1  json",
-      "\u001b[2mc.D       0  json\u001b[0m",
+      "\u001b[2mc.D       0  json\u001b[22m",
     ]);
   });
 });

@@ -1,4 +1,5 @@
 /** Lays out rows in aligned columns that fit a terminal. */
+import util from "node:util";
 import measure from "fast-string-truncated-width";
 import { onOneLine } from "../../util/text/one-line.ts";
 
@@ -41,8 +42,8 @@ export function tableOf<Row>(
     columns.map((column) => layoutOf(column, rows)),
     width,
   );
-  const styled = (line: string, style: keyof typeof styles): string =>
-    hasColor ? `\u001b[${styles[style]}m${line}\u001b[0m` : line;
+  const styled = (line: string, style: "bold" | "dim"): string =>
+    hasColor ? util.styleText(style, line, { validateStream: false }) : line;
   const titles = layouts.map(({ title }) => title);
   return [
     styled(lineOf(layouts, titles), "bold"),
@@ -54,12 +55,10 @@ export function tableOf<Row>(
             Boolean,
           );
       const isStyled = isFaint?.(row) === true;
-      return lines.map((line) => (isStyled ? styled(line, "faint") : line)).join("\n");
+      return lines.map((line) => (isStyled ? styled(line, "dim") : line)).join("\n");
     }),
   ];
 }
-
-const styles = { bold: 1, faint: 2 } as const;
 
 /** Limits the first cell, because a topic or name from the network can have any length. */
 const keyLinesMax = 4;
