@@ -19,9 +19,13 @@ export const batchBytes = 2_000_000;
 
 const directions = { down: "to a client", up: "from a client" } as const;
 const sizes = { bytes: [10, 100, 1_000], rows: [10, 100] } as const;
+const kBOfRound = { bytes: 60_000, rows: 6_000 } as const;
 
 function sceneOf(title: string, action: Load["action"], format: Load["format"], kB: number): Scene {
-  const count = Math.ceil((format === "bytes" ? 60_000 : 6_000) / kB);
+  // In a shorter round, a single full garbage collection would decide the result.
+  const count = Math.ceil(
+    (action === "down" && format === "bytes" ? 300_000 : kBOfRound[format]) / kB,
+  );
   return { title, load: { action, format, byteCount: kB * 1_000, count } };
 }
 

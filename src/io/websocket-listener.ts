@@ -2,7 +2,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import * as http from "node:http";
 import * as https from "node:https";
-import type { AddressInfo, Socket } from "node:net";
+import { type AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { WebSocket, WebSocketServer } from "ws";
 import { UsageError } from "../util/errors.ts";
@@ -34,6 +34,8 @@ export interface AcceptedSocket extends FrameSocket {
   resume(): void;
   /** The total so far, including incomplete frames. */
   readBytes(): number;
+  /** True if nothing refers to the sent frames any longer. */
+  hasReleasedFrames(): boolean;
   /** Calls `listener` whenever a full buffer has been written. */
   onDrain(listener: () => void): void;
 }
@@ -188,6 +190,8 @@ function adaptAccepted(
     pause: () => socket.pause(),
     resume: () => socket.resume(),
     readBytes: () => connection.bytesRead,
+    // A stream that a program has injected into its HTTP server may pass a frame on without copying it.
+    hasReleasedFrames: () => connection instanceof Socket && socket.bufferedAmount === 0,
     onDrain: (listener: () => void) => void connection.on("drain", listener),
   });
 }

@@ -23,13 +23,17 @@ export class FrameWriter {
     return `${header}${payload.length}`;
   }
 
-  /** Returns the frame, and starts the next. */
-  take(): string | Uint8Array {
+  /**
+   * Returns the frame, and starts the next.
+   * @param memory Provides the bytes of a binary frame.
+   */
+  take(memory?: { take(length: number): Uint8Array }): string | Uint8Array {
     const [text, payloads] = [this.#text, this.#payloads];
     this.#text = "";
     if (payloads.length === 0) return text;
     const lines = encodeUtf8(text);
-    const frame = new Uint8Array(textLengthBytes + lines.length + this.#payloadBytes);
+    const length = textLengthBytes + lines.length + this.#payloadBytes;
+    const frame = memory?.take(length) ?? new Uint8Array(length);
     new DataView(frame.buffer).setUint32(0, lines.length);
     let at = textLengthBytes;
     for (const part of [lines, ...payloads]) {

@@ -1,6 +1,6 @@
 /** A client's queue on a simulated link of 1 MB/s. */
 import { expect, onTestFinished, test, vi } from "vitest";
-import type { FrameSocket } from "../../io/websocket.ts";
+import type { AcceptedSocket } from "../../io/websocket-listener.ts";
 import { readLines } from "../../protocol/client/lines.ts";
 import { Output, tailOf } from "./output.ts";
 import { Subscriber } from "./subscriber.ts";
@@ -12,7 +12,7 @@ function makeLink() {
   onTestFinished(() => void vi.useRealTimers());
   const frames: string[] = [];
   const socket = { send: (frame: string) => frames.push(frame), bufferedBytes: () => 0 };
-  const output = new Output(socket as unknown as FrameSocket, 2 ** 24, () => expect.fail());
+  const output = new Output(socket as unknown as AcceptedSocket, 2 ** 24, () => expect.fail());
   output.flow.mark();
   output.setPaced(true);
   const types: { delaysMs: number[]; gapCount: number }[] = [];
