@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- catch-up`: a restarted logger gets a day of readings, beside MQTT.js with QoS 1 and a
  * persistent session. Also measures what `historyMs` costs the sender. With `--quick` the runs are short,
- * and the result is not saved. `--publish` also replaces the table in bench/RESULTS.md.
+ * and the result is not saved.
  */
 import { parseArgs } from "node:util";
 import { setUpMosquitto } from "../test/support/set-up/mosquitto.ts";
@@ -10,12 +10,12 @@ import { heldOverheadBytes } from "./catch-up/sender-cost.ts";
 import { catchUpTable, catchUpTitle } from "./catch-up/table.ts";
 import { Broker } from "./kept/broker.ts";
 import { machine } from "./machine.ts";
-import { publishTable, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 import { processesSideBySide } from "./side-by-side.ts";
 import { npmVersion } from "./versions.ts";
 
 const { values } = parseArgs({
-  options: { quick: { type: "boolean" }, publish: { type: "boolean" } },
+  options: { quick: { type: "boolean" } },
 });
 const isQuick = values.quick === true;
 const rounds = isQuick ? 1 : 3;
@@ -42,4 +42,3 @@ const text = catchUpTable({
   catchUpMs: await processesSideBySide(loggers, rounds),
 });
 await tell([{ title: catchUpTitle, text }], { keeps: !isQuick });
-if (values.publish) await publishTable("catch-up", text);

@@ -12,11 +12,11 @@ import { clientPayloadsTitle, type Load, type Scene, scenes } from "./client-pay
 import { Side } from "./client-payloads/side.ts";
 import { startServe } from "./python-client/serve.ts";
 import { amount } from "./report.ts";
-import { publishTable, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 import { sideBySide } from "./side-by-side.ts";
 
 const { values, positionals } = parseArgs({
-  options: { quick: { type: "boolean" }, publish: { type: "boolean" } },
+  options: { quick: { type: "boolean" } },
   allowPositionals: true,
 });
 const isQuick = values.quick === true;
@@ -43,7 +43,6 @@ for (const scene of selected.filter(({ load }) => load.action === "python")) {
 
 const text = rows.join("\n");
 await tell([{ title: clientPayloadsTitle, text }], { keeps: !isQuick });
-if (values.publish) await publishTable("client-payloads", text);
 
 async function compare(scene: Scene, ours: Side, theirs: Side, peer: string): Promise<void> {
   const load: Load = { ...scene.load, count: Math.ceil(scene.load.count / (isQuick ? 4 : 1)) };

@@ -1,8 +1,7 @@
 /**
  * `npm run bench -- console`: the real `plexo console` with Chromium, on a busy network. It needs
  * Linux. `start`, `load`, `kept`, `million` or `month` runs one part. The load lasts a minute, or `--minutes 10`.
- * With `--quick` the runs are short, and their results are not saved. `--publish` also replaces the
- * console's tables of bench/RESULTS.md.
+ * With `--quick` the runs are short, and their results are not saved.
  */
 import { parseArgs } from "node:util";
 import { launch } from "../test/services/browsers/launch.ts";
@@ -11,15 +10,12 @@ import { underLoad } from "./console/load.ts";
 import { millionPoints } from "./console/million.ts";
 import { monthOfReadings } from "./console/month.ts";
 import { starting } from "./console/start.ts";
-import { consoleTables } from "./console/table.ts";
 import { machine } from "./machine.ts";
-import { ResultReader } from "./results/reader.ts";
-import { publishTable, savedResults, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 
 const { values, positionals } = parseArgs({
   options: {
     quick: { type: "boolean" },
-    publish: { type: "boolean" },
     minutes: { type: "string" },
   },
   allowPositionals: true,
@@ -51,8 +47,4 @@ try {
   }
 } finally {
   await close();
-}
-
-if (values.publish) {
-  await publishTable("console", consoleTables(new ResultReader(await savedResults())));
 }

@@ -1,17 +1,15 @@
 /**
  * `npm run bench -- devices`: a server with thousands of devices that publish and answer, beside
  * Socket.IO. It needs over 10,000 open files. `--quick` has 100 devices, and its results are not saved.
- * `--publish` also replaces the table in bench/RESULTS.md.
  */
 import { parseArgs } from "node:util";
 import { measure } from "./devices/measure.ts";
 import { devicesTitle, tableHead, tableLine } from "./devices/table.ts";
-import { machine } from "./machine.ts";
-import { publishTable, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 import { npmVersion } from "./versions.ts";
 
 const { values } = parseArgs({
-  options: { quick: { type: "boolean" }, publish: { type: "boolean" } },
+  options: { quick: { type: "boolean" } },
 });
 const isQuick = values.quick === true;
 const runs = [
@@ -28,7 +26,6 @@ for (const [name, fullCount] of isQuick ? runs.slice(0, 2) : runs) {
   lines.push(tableLine(rival), tableLine(await measure(name, count, seconds), rival));
   console.error(lines.slice(-2).join("\n"));
 }
-lines.push("", `Measured on ${machine}, with Socket.IO ${npmVersion("socket.io")}.`);
+lines.push("", `With Socket.IO ${npmVersion("socket.io")}.`);
 const text = lines.join("\n");
 await tell([{ title: devicesTitle, text }], { keeps: !isQuick });
-if (values.publish) await publishTable("devices", text);

@@ -13,7 +13,6 @@ import { NoAnswerError } from "plexo";
 import { type BrokerProgram, mosquittoProgram, natsProgram } from "./fleet/brokers.ts";
 import { watchFleet } from "./fleet/restart.ts";
 import { type Measure, type Shape, shapes } from "./fleet/shapes.ts";
-import { machine } from "./machine.ts";
 import { amount } from "./report.ts";
 import { tell } from "./results-file.ts";
 
@@ -71,7 +70,7 @@ async function table(rows: readonly Shape[]): Promise<string> {
     console.error(lines.at(-1));
   }
   const command = ["npm run bench -- fleet", ...positionals].join(" ");
-  lines.push("", `Made by \`${command}\` on ${machine}, with ${nats.name} and ${mosquitto.name}.`);
+  lines.push("", `Made by \`${command}\`, with ${nats.name} and ${mosquitto.name}.`);
   return lines.join("\n");
 }
 

@@ -2,7 +2,6 @@
  * `npm run bench -- history`: exports the hourly means and the last hour of a log of 3 days and of 30,
  * beside DuckDB on Parquet, and plots each log in Chromium.
  * With `--quick` it takes only 3 days, and the result is not saved.
- * `--publish` also replaces the table in bench/RESULTS.md.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -12,10 +11,10 @@ import { setUpPythonEnvironment } from "../test/support/set-up/python-environmen
 import { type Figures, measure } from "./history/measure.ts";
 import { historyTable, historyTitle } from "./history/table.ts";
 import { machine } from "./machine.ts";
-import { publishTable, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 
 const { values } = parseArgs({
-  options: { quick: { type: "boolean" }, publish: { type: "boolean" } },
+  options: { quick: { type: "boolean" } },
 });
 const isQuick = values.quick === true;
 const statement = 'import duckdb; print("DuckDB", duckdb.__version__)';
@@ -33,4 +32,3 @@ for (const days of isQuick ? [3] : [3, 30]) {
 }
 const text = historyTable(results, description);
 await tell([{ title: historyTitle, text }], { keeps: !isQuick });
-if (values.publish) await publishTable("history", text);

@@ -13,7 +13,6 @@ import { HttpGateway } from "plexo/http";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 import { freePort } from "../test/support/free-port.ts";
-import { machine } from "./machine.ts";
 import { tell } from "./results-file.ts";
 import { summary } from "./side-by-side.ts";
 
@@ -78,7 +77,7 @@ async function measure(isQuick: boolean): Promise<void> {
     return `| ${name} | ${Math.round(rate ?? 0).toLocaleString("en")} | ${us?.toFixed(1)} |`;
   });
   const head = "| server | requests/s | its CPU time per request, µs |\n| --- | ---: | ---: |";
-  const text = `${head}\n${rows.join("\n")}\n\nMade by \`npm run bench -- http\` on ${machine}.`;
+  const text = `${head}\n${rows.join("\n")}`;
   await tell([{ title: "HTTP gateway", text }], { keeps: !isQuick });
 }
 

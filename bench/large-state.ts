@@ -2,14 +2,12 @@
  * `npm run bench -- large-state`: the CPU time of one change, of a late client's snapshot and of
  * `GET /state`, with 1,000 and 10,000 keys, beside Socket.IO and Fastify. Name `whole`, `key`, `snapshot`
  * or `http` to run only those scenes. `--quick` has short rounds, and its results are not saved.
- * `--publish` also replaces the table in bench/RESULTS.md.
  */
 import { parseArgs } from "node:util";
 import { type Library, largeStateTitle, type Scene } from "./large-state/job.ts";
 import { Programs } from "./large-state/programs.ts";
-import { machine } from "./machine.ts";
 import { amount } from "./report.ts";
-import { publishTable, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 import { processesSideBySide } from "./side-by-side.ts";
 
 interface Comparison {
@@ -17,7 +15,6 @@ interface Comparison {
   readonly title: string;
   readonly ours: readonly Library[];
   readonly peer: Library;
-  readonly target: number;
   /** How often a round repeats the scene. */
   readonly countOf: (keyCount: number) => number;
   /** The warm-up, in rounds. Code that runs once for each change needs thousands of them to be compiled. */
@@ -27,7 +24,6 @@ interface Comparison {
 const change = {
   ours: ["plexo/client", "a plexus"],
   peer: "Socket.IO",
-  target: 1.3,
   countOf: () => 500,
   warmUpRounds: 16,
 } as const;
@@ -39,7 +35,6 @@ const comparisons: readonly Comparison[] = [
     title: "a late client's snapshot",
     ours: ["plexo/client"],
     peer: "Socket.IO",
-    target: 4,
     warmUpRounds: 2,
     countOf: (keyCount) => 40_000 / keyCount,
   },
@@ -48,31 +43,29 @@ const comparisons: readonly Comparison[] = [
     title: "`GET /state`",
     ours: ["HttpGateway"],
     peer: "Fastify",
-    target: 2,
     warmUpRounds: 2,
     countOf: (keyCount) => 40_000 / keyCount,
   },
 ];
 
 const { values, positionals } = parseArgs({
-  options: { quick: { type: "boolean" }, publish: { type: "boolean" } },
+  options: { quick: { type: "boolean" } },
   allowPositionals: true,
 });
 const isQuick = values.quick === true;
 const lines = [
-  "| CPU time of all processes | keys | plexo | µs | peer | µs | ratio | target |",
-  "| --- | ---: | --- | ---: | --- | ---: | ---: | ---: |",
+  "| CPU time of all processes | keys | plexo | µs | peer | µs | ratio |",
+  "| --- | ---: | --- | ---: | --- | ---: | ---: |",
 ];
 for (const comparison of comparisons) {
   if (positionals.length > 0 && !positionals.includes(comparison.scene)) continue;
   for (const keyCount of [1_000, 10_000]) lines.push(...(await rowsOf(comparison, keyCount)));
 }
-const text = [...lines, "", `Measured on ${machine}.`].join("\n");
+const text = lines.join("\n");
 await tell([{ title: largeStateTitle, text }], { keeps: !isQuick && positionals.length === 0 });
-if (values.publish) await publishTable("large-state", text);
 
 async function rowsOf(comparison: Comparison, keyCount: number): Promise<string[]> {
-  const { scene, title, ours, peer, target, countOf, warmUpRounds } = comparison;
+  const { scene, title, ours, peer, countOf, warmUpRounds } = comparison;
   const count = Math.ceil(countOf(keyCount) / (isQuick ? 5 : 1));
   const all = [...ours, peer].map((library) => ({ library, programs: new Programs() }));
   try {
@@ -91,7 +84,7 @@ async function rowsOf(comparison: Comparison, keyCount: number): Promise<string[
     return ours.map((library) => {
       const [us, peerUs] = [usOf(library), usOf(peer)];
       const sides = [library, amount(us), peer, amount(peerUs)];
-      const cells = [title, amount(keyCount), ...sides, amount(us / peerUs), target];
+      const cells = [title, amount(keyCount), ...sides, (peerUs / us).toFixed(2)];
       return `| ${cells.join(" | ")} |`;
     });
   } finally {

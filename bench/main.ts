@@ -1,7 +1,6 @@
 /**
  * `npm run bench`: runs the main benchmarks. `npm run bench -- types start-up` runs only the named
- * ones. With `--quick` the runs are short, and their results are not saved. `--publish` replaces the
- * table of `quickstart` in bench/RESULTS.md.
+ * ones. With `--quick` the runs are short, and their results are not saved.
  */
 import process from "node:process";
 import { peersArePromised } from "../test/support/set-up/missing-peer.ts";
@@ -13,10 +12,8 @@ import { machine } from "./machine.ts";
 import { pairSections } from "./pair.ts";
 import { setUpPeers } from "./peers.ts";
 import { pubSubSections } from "./pubsub.ts";
-import { quickstartTable } from "./quickstart/table.ts";
 import { quickstartSections } from "./quickstart.ts";
-import { ResultReader } from "./results/reader.ts";
-import { publishTable, type Result, savedResults, tell } from "./results-file.ts";
+import { type Result, tell } from "./results-file.ts";
 import { startUpSections } from "./start-up.ts";
 import { typesSections } from "./types.ts";
 
@@ -53,8 +50,6 @@ for (const [name, bench] of Object.entries(benches)) {
   if (named.length === 0 || named.includes(name)) await tell(await bench(), { keeps: !quick });
 }
 await tell([{ title: "Peers", text: peers.descriptions.join("; ") }], { keeps: !quick });
-if (process.argv.includes("--publish"))
-  await publishTable("quickstart", quickstartTable(new ResultReader(await savedResults())));
 console.log(`${machine}; medians of ${rounds} alternating rounds (${inprocRounds} in-process).`);
 if (quick) console.log(quickNote);
 for (const peer of peers.leftOut) console.log(`Left out: ${peer}.`);

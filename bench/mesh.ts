@@ -1,8 +1,7 @@
 /**
  * `npm run bench -- mesh`: the mesh on loopback, with and without a key, beside pub/sub, a pair,
  * multicast, Zenoh and bare sockets. `messages`, `idle` or `newcomer` runs only that part. With
- * `--quick` the runs are short, and their results are not saved. `--publish` replaces the tables in
- * bench/RESULTS.md.
+ * `--quick` the runs are short, and their results are not saved.
  */
 import { randomBytes } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -16,11 +15,10 @@ import { MissingPeer } from "../test/support/set-up/missing-peer.ts";
 import { setUpPythonEnvironment } from "../test/support/set-up/python-environment.ts";
 import { machine } from "./machine.ts";
 import type { MemberJob, StreamJob } from "./mesh/job.ts";
-import { meshTables, meshTitles } from "./mesh/table.ts";
+import { meshTitles } from "./mesh/table.ts";
 import { type QuietJob, urlOf } from "./multicast-quiet/job.ts";
 import type { Section, Target } from "./report.ts";
-import { ResultReader } from "./results/reader.ts";
-import { publishTable, savedResults, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 import { type Figure, sideBySide, summary } from "./side-by-side.ts";
 import { type Command, EndProcess } from "./wire/end-process.ts";
 import { pythonEntrant } from "./wire/entrant.ts";
@@ -60,9 +58,6 @@ try {
 } finally {
   await killAll();
   await rm(folder, { recursive: true });
-}
-if (process.argv.includes("--publish")) {
-  await publishTable("mesh", meshTables(new ResultReader(await savedResults())));
 }
 
 async function messageSections(): Promise<Section[]> {

@@ -1,23 +1,19 @@
 /**
  * `npm run bench -- multicast`: the multicast transport on the loopback interface of Linux.
- * Measures its throughput compared with pub/sub over TCP, its traffic at rest, the cost of idle
+ * Measures its throughput compared with pub/sub over TCP, the cost of idle
  * programs, and the time until many types are ready. `bytes` counts the bytes of a message between
- * network namespaces, beside a mesh and NATS; it needs root, and `--publish` replaces its table in
- * bench/RESULTS.md. With `--quick` the runs are short, and their results are not saved. `throughput`,
- * `bytes`, `rest`, `quiet` or `ready` runs only that part.
+ * network namespaces, beside a mesh and NATS; it needs root. With `--quick` the runs are short, and their
+ * results are not saved. `throughput`, `bytes`, `quiet` or `ready` runs only that part.
  */
 import process from "node:process";
 import { machine } from "./machine.ts";
-import { atRestSections } from "./multicast/at-rest.ts";
 import { bytesSections } from "./multicast/bytes.ts";
 import { readinessSection } from "./multicast/readiness.ts";
-import { bytesTable } from "./multicast/table.ts";
 import { quietSections } from "./multicast-quiet/quiet.ts";
 import { multicastEntrants } from "./pubsub/entrants.ts";
 import { runJob } from "./pubsub/run-job.ts";
 import type { Section } from "./report.ts";
-import { ResultReader } from "./results/reader.ts";
-import { publishTable, savedResults, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 import { throughput } from "./wire/throughput.ts";
 
 const isQuick = process.argv.includes("--quick");
@@ -31,13 +27,6 @@ const parts: Readonly<Record<string, () => Promise<readonly Section[]>>> = {
     console.log("Left out: bytes, which needs root.");
     return [];
   },
-  rest: () =>
-    // After a message, the last additional sign of life comes after 24.8 s; from then on there is one
-    // in 30 s.
-    atRestSections(
-      made,
-      isQuick ? { settleMs: 1_000, countMs: 2_000 } : { settleMs: 25_000, countMs: 30_000 },
-    ),
   quiet: () =>
     quietSections(made, {
       ...(isQuick ? { settleMs: 2_000, countMs: 5_000 } : { settleMs: 15_000, countMs: 20_000 }),
@@ -49,8 +38,6 @@ const named = Object.keys(parts).filter((name) => process.argv.includes(name));
 for (const [name, sections] of Object.entries(parts)) {
   if (named.length === 0 || named.includes(name)) await tell(await sections(), { keeps: !isQuick });
 }
-if (process.argv.includes("--publish"))
-  await publishTable("multicast-bytes", bytesTable(new ResultReader(await savedResults())));
 
 async function throughputSections(): Promise<readonly Section[]> {
   const sections: Section[] = [];

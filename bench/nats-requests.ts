@@ -1,7 +1,6 @@
 /**
  * `npm run bench -- nats-requests`: the CPU time of requests and streamed replies through nats-server,
  * beside nats.js. It needs Linux. With `--quick` the runs are short, and the result is not saved.
- * `--publish` also replaces the table in bench/RESULTS.md.
  */
 import process from "node:process";
 import { fileURLToPath } from "node:url";
@@ -12,11 +11,11 @@ import { measureRow, ratioTable } from "./cpu-ratio/table.ts";
 import { Team } from "./cpu-ratio/team.ts";
 import { machine } from "./machine.ts";
 import { type Job, type Load, natsRequestsTitle } from "./nats-requests/job.ts";
-import { publishTable, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 import { npmVersion } from "./versions.ts";
 
 const { values } = parseArgs({
-  options: { quick: { type: "boolean" }, publish: { type: "boolean" } },
+  options: { quick: { type: "boolean" } },
 });
 const isQuick = values.quick === true;
 const [rounds, scale] = isQuick ? [1, 0.2] : [3, 1];
@@ -48,7 +47,6 @@ for (const [name, full] of Object.entries(loads)) {
 const table = ratioTable("CPU time, µs", "nats.js", rows);
 const text = `${table}\n\nRequester, responder and server together. Both peers validate with zod. nats.js ${npmVersion("@nats-io/transport-node")}, nats-server ${nats.version}.`;
 await tell([{ title: natsRequestsTitle, text }], { keeps: !isQuick });
-if (values.publish) await publishTable("nats-requests", text);
 
 async function startTeam(library: Job["library"]): Promise<Team> {
   const team = new Team(server.pid);

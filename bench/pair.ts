@@ -20,16 +20,6 @@ const oneWayHow =
 const roundTripHow =
   "Two processes over loopback; nats.js has a nats-server between them. Each message is sent after the answer to the last one; 20,000 round trips warm up. Rows with JSON build, encode and decode a value at both ends; the others send bytes.";
 
-/** What a program that sends little meets: each window ends with this round trip. */
-const firstWindows = [
-  { what: "1st", after: 0, until: 1 },
-  { what: "2nd to 10th", after: 1, until: 10 },
-  { what: "11th to 100th", after: 10, until: 100 },
-  { what: "101st to 1,000th", after: 100, until: 1_000 },
-] as const;
-const firstHow =
-  "Two processes over loopback that have just connected. Each message is sent after the answer to the last one. A sensor, a command or a short script never sends enough for V8 to optimise the code. Each figure comes from processes of its own.";
-
 export async function pairSections(
   peers: Peers,
   rounds: number,
@@ -68,22 +58,6 @@ export async function pairSections(
       ],
     },
     {
-      title: "TCP pair, the first round trips, 64 B",
-      how: firstHow,
-      unit: "µs a round trip, mean of a run",
-      higherIsBetter: false,
-      figures: await firstRoundTrips(entrants, rounds),
-      targets: [
-        { ours: "plexo typed JSON, 1st", rival: "the bound, 1st", ratio: 1 },
-        { ours: "plexo typed JSON, 1st", rival: "bare node:net, JSON, 1st" },
-        ...firstWindows.slice(1).map(({ what }) => ({
-          ours: `plexo typed JSON, ${what}`,
-          rival: `bare node:net, JSON, ${what}`,
-          ratio: 1.5,
-        })),
-      ],
-    },
-    {
       title: "TCP pair, round trip, 64 B",
       how: roundTripHow,
       unit: "µs a round trip, mean of a run",
@@ -110,26 +84,6 @@ function oneWay(
   return throughput(entrants, rounds, scale, (entrant, load) =>
     runJob(entrant, { scenario: "one way", payloadBytes, ...load }),
   );
-}
-
-async function firstRoundTrips(
-  entrants: readonly Entrant[],
-  rounds: number,
-): Promise<Section["figures"]> {
-  const names = ["plexo typed JSON", "zeromq PAIR", "bare node:net, JSON"];
-  const chosen = entrants.filter(({ name }) => names.includes(name));
-  const rivals = firstWindows.flatMap(({ what, after, until }) =>
-    chosen.map((entrant) => ({
-      name: `${entrant.name}, ${what}`,
-      run: async () => {
-        const messages = until - after;
-        const job = { scenario: "round trip", payloadBytes: 64, warmUp: after, messages } as const;
-        return (await runJob(entrant, job)) / messages / 1_000;
-      },
-    })),
-  );
-  const bound = { name: "the bound, 1st", median: 4_000, min: 4_000, max: 4_000 };
-  return new Map([...(await processesSideBySide(rivals, rounds)), [bound.name, bound]]);
 }
 
 function roundTrip(

@@ -1,7 +1,6 @@
 /**
  * `npm run bench -- playback`: the CPU time of `plexo play` and `plexo export`, beside a reader on
- * `@mcap/core`. With `--quick` the recordings are short, and the result is not saved. `--publish` also
- * replaces the table in bench/RESULTS.md.
+ * `@mcap/core`. With `--quick` the recordings are short, and the result is not saved.
  */
 import { spawnSync } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, rmSync } from "node:fs";
@@ -13,10 +12,10 @@ import { parseArgs } from "node:util";
 import { measureRow, ratioTable } from "./cpu-ratio/table.ts";
 import { machine } from "./machine.ts";
 import { playbackTitle, writeRecording } from "./playback/recording.ts";
-import { publishTable, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 
 const { values } = parseArgs({
-  options: { quick: { type: "boolean" }, publish: { type: "boolean" } },
+  options: { quick: { type: "boolean" } },
 });
 const isQuick = values.quick === true;
 const [rounds, counts] = isQuick ? [1, [10_000, 100_000]] : [3, [100_000, 1_000_000]];
@@ -50,7 +49,6 @@ try {
 const table = ratioTable("CPU time, ms", "a reader on `@mcap/core`", rows);
 const text = `${table}\n\nThe whole process, including its start. Both check the CRCs, parse each payload, and write JSON lines or CSV to a file.`;
 await tell([{ title: playbackTitle, text }], { keeps: !isQuick });
-if (values.publish) await publishTable("playback", text);
 
 function cpuMsOf(args: readonly string[]): number {
   const file = openSync(join(folder, "output"), "w");

@@ -1,10 +1,8 @@
 /** Pub/sub between two processes: one publisher, one and 16 subscribers, many types. */
-import { firstMessageSection } from "./first-message.ts";
 import type { Peers } from "./peers.ts";
 import { pubSubEntrants } from "./pubsub/entrants.ts";
 import { runJob } from "./pubsub/run-job.ts";
 import type { Section, Target } from "./report.ts";
-import { processesSideBySide } from "./side-by-side.ts";
 import type { Entrant } from "./wire/entrant.ts";
 import { throughput } from "./wire/throughput.ts";
 
@@ -49,32 +47,5 @@ export async function pubSubSections(
     // The cost is 4, not 16: with fewer messages the publisher's code would not be compiled in time.
     await section("16 subscribers", { subscribers: 16, types: 1, cost: 4 }),
     await section("1 subscriber of 10,000 types", { subscribers: 1, types: 10_000, cost: 5 }),
-    await fewUsesSection(entrants, rounds),
-    firstMessageSection(rounds),
   ];
-}
-
-/** Programs that meet many types and use each a few times: nothing is compiled or known before. */
-async function fewUsesSection(entrants: readonly Entrant[], rounds: number): Promise<Section> {
-  const types = 10_000;
-  const messages = 3 * types;
-  const rivals = entrants.map((entrant) => ({
-    name: entrant.name,
-    run: async () => {
-      const load = { warmUp: 1, messages: messages - 1 };
-      const elapsedNs = await runJob(entrant, { subscribers: 1, types, payloadBytes, ...load });
-      return (messages * 1e9) / elapsedNs;
-    },
-  }));
-  return {
-    title: `Pub/sub, 10,000 types used three times each, ${payloadBytes} B`,
-    how: "As in the other tables of pub/sub, but without a warm-up: timed from the first message on, in new processes.",
-    unit: "messages/s",
-    higherIsBetter: true,
-    figures: await processesSideBySide(rivals, rounds),
-    targets: [
-      { ours: "plexo raw", rival: "zeromq PUB/SUB", ratio: 1 },
-      { ours: "plexo raw", rival: "nats.js" },
-    ],
-  };
 }

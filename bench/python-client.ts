@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- python-client`: messages and requests between two Python programs, with
  * plexo_connect, nats-py and pyplexo, and the CPU time of nested JSON (Linux). With `--quick` the runs are
- * short, and the result is not saved. `--publish` also replaces the tables in bench/RESULTS.md.
+ * short, and the result is not saved.
  */
 import { delimiter } from "node:path";
 import process from "node:process";
@@ -17,13 +17,13 @@ import type { Job } from "./pair/job.ts";
 import { nestedTable } from "./python-client/nested.ts";
 import { startServe } from "./python-client/serve.ts";
 import { pythonClientTable, pythonClientTitle } from "./python-client/table.ts";
-import { publishTable, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 import { processesSideBySide } from "./side-by-side.ts";
 import { type Entrant, pythonEntrant } from "./wire/entrant.ts";
 import { runEnds } from "./wire/run-ends.ts";
 
 const { values } = parseArgs({
-  options: { quick: { type: "boolean" }, publish: { type: "boolean" } },
+  options: { quick: { type: "boolean" } },
 });
 const isQuick = values.quick === true;
 const rounds = isQuick ? 1 : 3;
@@ -74,7 +74,6 @@ if (process.platform === "linux") {
 }
 const text = `${tables.join("\n\n")}\n\n${client.description}, nats-server ${nats.version}.`;
 await tell([{ title: pythonClientTitle, text }], { keeps: !isQuick });
-if (values.publish) await publishTable("python-client", text);
 
 async function nsPerMessage(
   entrant: Entrant,

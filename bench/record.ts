@@ -1,8 +1,7 @@
 /**
  * `npm run bench -- record`: records 100,000 messages a second of 200 B from another process over
  * TCP, beside a bare `McapWriter`. It lasts 40 seconds, or `--seconds 600`. With `--quick` the run
- * is short, and its result is not saved. `--publish` also replaces the table of recordings in
- * bench/RESULTS.md.
+ * is short, and its result is not saved.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -12,12 +11,11 @@ import { machine } from "./machine.ts";
 import { writeBare } from "./record/bare-writer.ts";
 import { recordLoad } from "./record/load.ts";
 import { recordTable, recordTitle } from "./record/table.ts";
-import { publishTable, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 
 const { values } = parseArgs({
   options: {
     quick: { type: "boolean" },
-    publish: { type: "boolean" },
     seconds: { type: "string" },
   },
 });
@@ -32,7 +30,6 @@ try {
   const bare = await writeBare(join(folder, "bare.mcap"), isQuick ? 50_000 : 500_000);
   const text = recordTable(load, bare);
   await tell([{ title: recordTitle, text }], { keeps: !isQuick });
-  if (values.publish) await publishTable("record", text);
 } finally {
   await rm(folder, { recursive: true });
 }

@@ -1,6 +1,6 @@
 /** Saves the results of the benchmarks, from which `npm run bench -- results` makes bench/RESULTS.md. */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
-import { machine, withMachine } from "./machine.ts";
+import { machine } from "./machine.ts";
 import { renderSection, type Section } from "./report.ts";
 import type { Figure } from "./side-by-side.ts";
 
@@ -36,14 +36,6 @@ export async function tell(
   if (!keeps) return;
   await mkdir(folder, { recursive: true });
   await writeFile(file, JSON.stringify(saved));
-}
-
-/** Replaces the table that follows the comment `name` in bench/RESULTS.md. */
-export async function publishTable(name: string, table: string): Promise<void> {
-  const page = new URL("../../bench/RESULTS.md", import.meta.url);
-  const block = new RegExp(`(?<=<!-- ${name} -->\n)[^]*?(?=<!-- end -->)`);
-  const text = `\n${withMachine(table)}\n\n`;
-  await writeFile(page, (await readFile(page, "utf8")).replace(block, text));
 }
 
 /** The saved results of this machine, by title. */

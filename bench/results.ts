@@ -6,7 +6,6 @@
 import { execSync } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import process from "node:process";
-import { withMachine } from "./machine.ts";
 import { pageTables } from "./results/tables.ts";
 import { savedResults } from "./results-file.ts";
 
@@ -35,11 +34,11 @@ const runs = [
   "history",
   "year",
   "catch-up",
-  "multicast throughput bytes ready quiet",
+  "multicast",
   "mesh",
   "http",
   "epgm --fast",
-  "kept newcomer stale durable",
+  "kept",
 ];
 
 if (!process.argv.includes("--saved")) {
@@ -51,6 +50,6 @@ const page = await readFile(file, "utf8");
 const filled = page.replaceAll(/<!-- ([\w -]+) -->\n[^]*?<!-- end -->/g, (_, name: string) => {
   const table = tables[name];
   if (table === undefined) throw new Error(`RESULTS.md names the unknown table ${name}`);
-  return `<!-- ${name} -->\n\n${withMachine(table)}\n\n<!-- end -->`;
+  return `<!-- ${name} -->\n\n${table}\n\n<!-- end -->`;
 });
 await writeFile(file, filled);

@@ -1,17 +1,16 @@
 /**
  * `npm run bench -- settings`: a page saves many settings on a distant NATS server. `--quick` has one
- * round, and its results are not saved. `--publish` also replaces the table in bench/RESULTS.md.
+ * round, and its results are not saved.
  */
 import { parseArgs } from "node:util";
 import { NatsServer } from "../test/support/nats-server.ts";
 import { Relay } from "../test/support/relay.ts";
 import { setUpNatsServer } from "../test/support/set-up/nats-server.ts";
-import { machine } from "./machine.ts";
-import { publishTable, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 import { measure, settingsTitle, tableHead } from "./settings/measure.ts";
 
 const { values } = parseArgs({
-  options: { quick: { type: "boolean" }, publish: { type: "boolean" } },
+  options: { quick: { type: "boolean" } },
 });
 const isQuick = values.quick === true;
 const rounds = isQuick ? 1 : 5;
@@ -24,7 +23,6 @@ const url = `nats://127.0.0.1:${relay.address.port}?stream=SITE`;
 const lines = [...tableHead];
 for (const count of isQuick ? [100] : [100, 1_000]) lines.push(await measure(url, count, rounds));
 relay.close();
-const note = `Measured in ${rounds} rounds on ${machine}, with nats-server ${version}.`;
+const note = `Measured in ${rounds} rounds, with nats-server ${version}.`;
 const text = [...lines, "", note].join("\n");
 await tell([{ title: settingsTitle, text }], { keeps: !isQuick });
-if (values.publish) await publishTable("settings", text);

@@ -1,8 +1,7 @@
 /**
  * `npm run bench -- validated`: the CPU time of a message that zod validates, on each transport:
  * plain and kept. On Linux, a second table compares kept values with NATS's key-value store. With
- * `--quick` the runs are short, and their results are not saved. `--publish` replaces the tables in
- * bench/RESULTS.md.
+ * `--quick` the runs are short, and their results are not saved.
  */
 import { execFile } from "node:child_process";
 import process from "node:process";
@@ -14,11 +13,10 @@ import { setUpMosquitto } from "../test/support/set-up/mosquitto.ts";
 import { setUpNatsServer } from "../test/support/set-up/nats-server.ts";
 import { Broker } from "./kept/broker.ts";
 import type { Section } from "./report.ts";
-import { ResultReader } from "./results/reader.ts";
-import { publishTable, savedResults, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 import { type Job, kinds, type Measurement } from "./validated/job.ts";
 import { keyValueResults } from "./validated/key-value.ts";
-import { keyValueTable, titleOf, validatedTable } from "./validated/table.ts";
+import { titleOf } from "./validated/table.ts";
 
 const isQuick = process.argv.includes("--quick");
 await using server = await NatsServer.start((await setUpNatsServer()).file);
@@ -72,8 +70,3 @@ await tell(sections, { keeps: !isQuick });
 const isLinux = process.platform === "linux";
 if (isLinux)
   await tell(await keyValueResults(isQuick ? 1 : 7, isQuick ? 0.05 : 1), { keeps: !isQuick });
-if (process.argv.includes("--publish")) {
-  const read = new ResultReader(await savedResults());
-  await publishTable("validated", validatedTable(read));
-  if (isLinux) await publishTable("key-value", keyValueTable(read));
-}

@@ -2,17 +2,15 @@
  * `npm run bench -- websocket`: plexo beside Socket.IO and bare `ws`, in Chromium and with 1,000
  * clients. The part `dashboard` measures `plexo/client`, and needs over 10,000 open files. The parts
  * `page` and `crowd` measure a plexus in the page. With `--quick` the runs are short, and their results
- * are not saved. `--publish` also replaces their tables in bench/RESULTS.md.
+ * are not saved.
  */
 import process from "node:process";
 import { machine } from "./machine.ts";
-import { ResultReader } from "./results/reader.ts";
-import { publishTable, savedResults, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 import { npmVersion } from "./versions.ts";
 import { crowd } from "./websocket/crowd.ts";
 import { dashboard } from "./websocket/dashboard.ts";
 import { inChromium } from "./websocket/in-chromium.ts";
-import { clientsTable, webSocketTable } from "./websocket/table.ts";
 
 const isQuick = process.argv.includes("--quick");
 const made = `Made by \`npm run bench -- websocket\` on ${machine}, with Socket.IO ${npmVersion("socket.io")} and ws ${npmVersion("ws")}.`;
@@ -21,11 +19,4 @@ const named = parts.filter(([name]) => process.argv.includes(name));
 const chosen = new Map(named.length > 0 ? named : parts);
 for (const run of chosen.values()) {
   await tell(await run(made, isQuick), { keeps: !isQuick });
-}
-
-if (process.argv.includes("--publish")) {
-  const read = new ResultReader(await savedResults());
-  if (chosen.has("dashboard")) await publishTable("clients", clientsTable(read));
-  if (chosen.has("page") || chosen.has("crowd"))
-    await publishTable("websocket", webSocketTable(read));
 }

@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- workers`: a JetStream worker that publishes one result for each job, beside nats.js
  * with the same guarantee and as many jobs held. With `--quick` there is one
- * round, and its results are not saved. `--publish` also replaces the table in bench/RESULTS.md.
+ * round, and its results are not saved.
  */
 import process from "node:process";
 import { jetstreamManager } from "@nats-io/jetstream";
@@ -11,14 +11,13 @@ import { NatsServer } from "../test/support/nats-server.ts";
 import { setUpNatsServer } from "../test/support/set-up/nats-server.ts";
 import { machine } from "./machine.ts";
 import type { Section } from "./report.ts";
-import { ResultReader } from "./results/reader.ts";
-import { publishTable, savedResults, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 import { processesSideBySide } from "./side-by-side.ts";
 import { npmVersion } from "./versions.ts";
 import { nodeEntrant } from "./wire/entrant.ts";
 import { runEnds } from "./wire/run-ends.ts";
 import type { Job } from "./workers/job.ts";
-import { type WorkerCase, workerCases, workersTable, workerTitleOf } from "./workers/table.ts";
+import { type WorkerCase, workerCases, workerTitleOf } from "./workers/table.ts";
 
 const isQuick = process.argv.includes("--quick");
 const rounds = isQuick ? 1 : 3;
@@ -28,8 +27,6 @@ await using cluster = await NatsCluster.start((options) => NatsServer.start(file
 let streamCount = 0;
 
 for (const each of workerCases) await tell([await compare(each)], { keeps: !isQuick });
-if (process.argv.includes("--publish"))
-  await publishTable("workers", workersTable(new ResultReader(await savedResults())));
 
 async function compare(workerCase: WorkerCase): Promise<Section> {
   const { replicas, ...work } = workerCase;

@@ -3,20 +3,19 @@
  * measures the start, and the overview and three plots in Chromium.
  * With `--quick` the log has 10 days, and the result is not saved.
  * `--folder DIR` keeps the log there, and uses it again for up to 12 hours.
- * `--publish` also replaces the table in bench/RESULTS.md.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { machine } from "./machine.ts";
-import { publishTable, tell } from "./results-file.ts";
+import { tell } from "./results-file.ts";
 import { provideLog } from "./year/make-log.ts";
 import { measure } from "./year/measure.ts";
 import { yearTable, yearTitle } from "./year/table.ts";
 
 const { values } = parseArgs({
-  options: { quick: { type: "boolean" }, publish: { type: "boolean" }, folder: { type: "string" } },
+  options: { quick: { type: "boolean" }, folder: { type: "string" } },
 });
 const isQuick = values.quick === true;
 
@@ -25,7 +24,6 @@ const folder = values.folder ?? (await mkdtemp(join(tmpdir(), "plexo-bench-")));
 try {
   const text = yearTable(await measure(await provideLog(folder, isQuick ? 10 : 365)));
   await tell([{ title: yearTitle, text }], { keeps: !isQuick });
-  if (values.publish) await publishTable("year", text);
 } finally {
   if (values.folder === undefined) await rm(folder, { recursive: true });
 }

@@ -31,7 +31,6 @@ const mainParts = {
 
 /** @type {Readonly<Record<string, Benchmark>>} */
 const others = {
-  curve: { about: "an encrypted pair beside libzmq's" },
   nats: { about: "nats-server with plexo and with nats.js alone" },
   "nats-requests": {
     about: "the CPU time of requests and streamed replies, beside nats.js (Linux)",
@@ -78,7 +77,6 @@ const others = {
   http: { about: "publishing through the HTTP gateway, beside a bare node:http server" },
   kept: { about: "kept values beside MQTT's retained messages and a NATS bucket (Linux)" },
   questions: { about: "request/reply beside nats.js, gRPC and Moleculer", needsRivals: true },
-  network: { about: "how fast network discovery is, and what it costs the programs (Linux)" },
   soak: {
     about: "the memory of a pair and of pub/sub after 10 million messages and 1,000 reconnects",
     command: ["--expose-gc", "build/bench/soak.js"],
@@ -100,7 +98,6 @@ ${linesOf(others)}
 
 Options:
   --quick         short runs, not saved in .cache/bench/ (all but agreement-cost and results)
-  --publish       quickstart, nats-requests, workers, validated, websocket, client-payloads, large-state, devices, kept-types, settings, python-client, console, record, playback, history, year, catch-up, multicast bytes, mesh: replace their tables in bench/RESULTS.md
   --minutes N     console: how long the load lasts (default: 1)
   --seconds N     record: how long the recording lasts (default: 40)
   --folder DIR    year: keep the generated log there, and use it again

@@ -286,7 +286,7 @@ const releaseStages = [
   {
     name: "bench",
     proves: "the benchmarks run; their figures are not judged",
-    command: "npm run bench -- --quick && npm run bench -- network --quick",
+    command: "npm run bench -- --quick",
     minutesMax: 20,
     runsOnlyIfNamed: true,
     hasReport: false,

@@ -1,4 +1,4 @@
-/** A table that compares the CPU time of plexo and of one peer, with a row for each scene. */
+/** A table that compares the CPU time of plexo and of one peer, with a row for each scene. Above 1, plexo is ahead. */
 import { amount } from "../report.ts";
 import { type Figure, processesSideBySide } from "../side-by-side.ts";
 
@@ -15,7 +15,7 @@ export async function measureRow({ name, plexo, peer }: Scene, rounds: number): 
     { name: "peer", run: peer },
   ];
   const figures = [...(await processesSideBySide(rivals, rounds)).values()];
-  const ratio = Number(figures[0]?.median) / Number(figures[1]?.median);
+  const ratio = Number(figures[1]?.median) / Number(figures[0]?.median);
   return `| ${name} | ${figures.map(cell).join(" | ")} | ${ratio.toFixed(2)} |`;
 }
 

@@ -1,8 +1,5 @@
 /** A program that keeps values, or wants those of another one: `end.js RIVAL JOB`. */
 import process from "node:process";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
-import { collectedHeapBytes } from "../heap.ts";
 import { report, reportDone, toldToBegin } from "../wire/reporting.ts";
 import { rivalAndJob } from "../wire/rival-and-job.ts";
 import type { KeptJob } from "./job.ts";
@@ -20,7 +17,6 @@ const { rival, job } = await rivalAndJob<KeptRival, KeptJob>({
 const { role, values, isConnected } = job;
 if (role === "keeper") await keep();
 else if (role === "newcomer") await joinLate();
-else if (role === "holder") await hold();
 else await watch();
 
 async function overLink(link: ReturnType<typeof import("./links.ts").pairLink>) {
@@ -44,18 +40,6 @@ async function joinLate(): Promise<void> {
   }
   await allValues(newcomer);
   await reportDone(Number(process.hrtime.bigint() - start));
-  await newcomer.close();
-}
-
-async function hold(): Promise<void> {
-  setFlagsFromString("--expose-gc");
-  globalThis.gc = runInNewContext("gc") as NodeJS.GCFunction;
-  const newcomer = rival.join(job);
-  await newcomer.connected();
-  const beforeBytes = collectedHeapBytes();
-  await allValues(newcomer);
-  await new Promise((resolve) => setImmediate(resolve));
-  await reportDone(collectedHeapBytes() - beforeBytes);
   await newcomer.close();
 }
 

@@ -4,9 +4,9 @@ import type { Place } from "./rival.ts";
 export interface KeptJob extends Place {
   /**
    * `keeper`: halts itself when it is told to begin. `newcomer`: measures the time until all values are
-   * there. `watcher`: reports when they may be out of date. `holder`: measures the heap that they take.
+   * there. `watcher`: reports when they may be out of date.
    */
-  readonly role: "keeper" | "newcomer" | "watcher" | "holder";
+  readonly role: "keeper" | "newcomer" | "watcher";
   readonly values: number;
   /** Whether the clock of a newcomer starts only once it is connected. */
   readonly isConnected: boolean;

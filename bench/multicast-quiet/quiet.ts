@@ -5,11 +5,17 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { freePort } from "../../test/support/free-port.ts";
-import { count, type Times } from "../multicast/at-rest.ts";
 import type { Section } from "../report.ts";
 import { type Figure, summary } from "../side-by-side.ts";
 import { EndProcess } from "../wire/end-process.ts";
+import { countPackets } from "./count-packets.ts";
 import { type QuietJob, urlOf } from "./job.ts";
+
+interface Times {
+  /** The time between the last start and the count. */
+  readonly settleMs: number;
+  readonly countMs: number;
+}
 
 export interface QuietOptions extends Times {
   /** How often `plexo ls` runs. */
@@ -75,10 +81,10 @@ async function measure(
   // The first report compiles the code that makes it.
   await cpuNs();
   const before = await cpuNs();
-  const traffic = await count(port, countMs);
+  const traffic = await countPackets(port, countMs);
   const after = await cpuNs();
   const seconds = countMs / 1_000;
-  const packets = traffic.map((each) => each.packets / seconds);
+  const packets = traffic.map((each) => each / seconds);
   const cpuMs = after.map((ns, index) => (ns - (before[index] ?? 0)) / 1e6 / seconds);
   return { packets: summary(name, packets), cpu: summary(name, cpuMs) };
 }

@@ -11,11 +11,9 @@ import type { PairEnd, PairRival } from "./rival.ts";
 const { rival, job } = await rivalAndJob<PairRival, Job>({
   "plexo raw": async () => raw((await import("./plexo-pair.ts")).pairLink),
   "plexo typed JSON": async () => typed((await import("./plexo-pair.ts")).pairLink),
-  "plexo raw, CURVE": async () => raw((await import("./plexo-pair.ts")).curveLink),
   "plexo raw, NATS": async () => raw((await import("./plexo-nats.ts")).natsLink),
   "plexo typed JSON, NATS": async () => typed((await import("./plexo-nats.ts")).natsLink),
   "zeromq PAIR": async () => (await import("./zeromq.ts")).zeromqPair,
-  "zeromq PAIR, CURVE": async () => (await import("./zeromq.ts")).zeromqCurve,
   "nats.js": async () => (await import("./nats.ts")).nats,
   "nats.js, JSON": async () => (await import("./nats.ts")).natsJson,
   "MQTT.js, QoS 0": async () => (await import("./mqtt.ts")).mqttJs(0),

@@ -17,12 +17,6 @@ export function pairEntrants({ natsServer, pyzmq, original }: Peers): readonly E
   ];
 }
 
-/** The entrants that encrypt. */
-export const curveEntrants: readonly Entrant[] = [
-  inNode("plexo raw, CURVE", 80_000),
-  inNode("zeromq PAIR, CURVE", 80_000),
-];
-
 /** Returns the entrants that use a nats-server: the client library alone, and plexo with it. */
 export function natsEntrants({ port }: NatsServer): readonly Entrant[] {
   return [

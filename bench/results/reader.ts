@@ -50,20 +50,11 @@ export class ResultReader {
   matrix(corner: string, columns: Readonly<Record<string, string>>): string {
     const sections = Object.values(columns).map((title) => this.#section(title));
     const names = new Set(sections.flatMap(({ figures }) => [...figures.keys()]));
-    // A bound is a target, not a measurement.
-    const rows = [...names]
-      .filter((name) => !name.startsWith("the bound"))
-      .map((name) => [name, ...sections.map(({ figures }) => cell(figures.get(name)))]);
-    return table([corner, ...Object.keys(columns)], rows, 1);
-  }
-
-  /** How many times as long the first side of each comparison takes as the second. */
-  slowdowns(comparisons: readonly Comparison[]): string {
-    const rows = comparisons.map(([what, title, ours, peer]) => [
-      what,
-      rounded(this.#figure(title, ours).median / this.#figure(title, peer).median),
+    const rows = [...names].map((name) => [
+      name,
+      ...sections.map(({ figures }) => cell(figures.get(name))),
     ]);
-    return table(["what", "times as long"], rows, 1);
+    return table([corner, ...Object.keys(columns)], rows, 1);
   }
 }
 

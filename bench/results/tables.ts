@@ -57,23 +57,6 @@ const headline: readonly Comparison[] = [
   ["a killed publisher is noticed, ms", killed, "plexo, pub/sub", "MQTT"],
 ];
 
-const firstMessages: readonly Comparison[] = [
-  ...["2nd to 10th", "11th to 100th", "101st to 1,000th"].map(
-    (trips): Comparison => [
-      `the ${trips} round trip with JSON, compared with bare node:net`,
-      "TCP pair, the first round trips, 64 B",
-      `plexo typed JSON, ${trips}`,
-      `bare node:net, JSON, ${trips}`,
-    ],
-  ),
-  [
-    "the first pub/sub message of a type, compared with a later one",
-    "Pub/sub, the first message of a type, 64 B",
-    "the first message of a type",
-    "a later one",
-  ],
-];
-
 /** The tables by the names under which the page includes them. */
 export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Record<string, string>> {
   const read = new ResultReader(results);
@@ -100,7 +83,6 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       "16 subscribers": pubSub,
       "10,000 types": "Pub/sub, 1 subscriber of 10,000 types, 64 B",
     }),
-    "first-messages": read.slowdowns(firstMessages),
     requests: read.matrix("library", {
       "1 in flight": request,
       "100 in flight": "Requests, 100 open at once",

@@ -23,7 +23,3 @@ test.each([
   const table = readerOf(ours, higherIsBetter).ratios(comparisons);
   expect(table).toContain(`| row | peer | 200 | 100 | ${ratio} |`);
 });
-
-test("a slowdown is plexo's time divided by the peer's", () => {
-  expect(readerOf([230], false).slowdowns(comparisons)).toContain("| row | 2.3 |");
-});
