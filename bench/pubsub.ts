@@ -3,7 +3,6 @@ import type { Peers } from "./peers.ts";
 import { pubSubEntrants } from "./pubsub/entrants.ts";
 import { runJob } from "./pubsub/run-job.ts";
 import type { Section, Target } from "./report.ts";
-import type { Entrant } from "./wire/entrant.ts";
 import { throughput } from "./wire/throughput.ts";
 
 interface Setting {
