@@ -1,6 +1,10 @@
 /** The server reuses the memory of its frames, and shares payloads among its clients. */
+import { once } from "node:events";
 import { bytesCodec, Neuron } from "plexo";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
+import { WebSocket } from "ws";
+import { clientSubprotocol } from "../../../src/protocol/client/frames.ts";
+import { readLines } from "../../../src/protocol/client/lines.ts";
 import { countTo } from "../websocket/site.ts";
 import { serve, visit } from "./site.ts";
 
@@ -26,7 +30,6 @@ test.each(["transmit", "transmitRaw"])(
     const buffer = new Uint8Array(imageBytes);
     const address = method === "transmit" ? Image : Image.name;
     for (const at of countTo(imageCount)) {
-      // By now, the window exceeds what the operating system buffers.
       if (at === 20) stalled.relay.stall();
       await site.plexus[method](address, buffer.fill(at));
     }
@@ -36,3 +39,29 @@ test.each(["transmit", "transmitRaw"])(
     expect([quick.wrongCount(), stalled.wrongCount()]).toEqual([0, 0]);
   },
 );
+
+test("a frame that waits in a full socket is not overwritten", async () => {
+  const site = await serve();
+  const quick = await watch(site);
+  // It confirms no marks, so only its socket holds the server back.
+  const socket = new WebSocket(`ws://127.0.0.1:${site.address.port}`, clientSubprotocol);
+  onTestFinished(() => socket.terminate());
+  const [ops, seen] = [[], []];
+  socket.on("message", (frame, isBinary) =>
+    readLines(isBinary ? frame : `${frame}`, ({ op }, payload) => {
+      if (op === "message") seen.push(Buffer.from(payload));
+      else ops.push(op);
+    }),
+  );
+  await once(socket, "open");
+  socket.send(JSON.stringify({ op: "hello", binary: true }));
+  socket.send(JSON.stringify({ op: "type", id: 1, topic: Image.name }));
+  socket.send(JSON.stringify({ op: "subscribe", id: 2, type: 1 }));
+  await expect.poll(() => ops).toContain("ok");
+  socket.pause();
+  for (const at of countTo(imageCount)) await site.plexus.transmit(Image, imageOf(at));
+  await expect.poll(() => quick.seen.length).toBe(imageCount);
+  socket.resume();
+  await expect.poll(() => seen.length).toBe(imageCount);
+  expect(seen.filter((image, at) => !image.equals(imageOf(at))).length).toBe(0);
+});
