@@ -79,22 +79,48 @@ export type Incident = DropIncident | FailureIncident | OtherIncident;
 /** The kind of an incident. */
 export type IncidentKind = Incident["kind"];
 
-/** The specific cause of an incident, where `kind` and `reason` do not identify it. */
+/** The cause of an incident whose `kind` has several. docs/protocols/incidents.md explains each. */
 export type IncidentCode =
-  /** The full queue belongs to a handler (reactant), not to a connection. */
-  | "reactant-queue"
-  /** A connection attempt failed. The ganglion retries. */
-  | "cannot-connect"
-  /** Another program is using the port or the socket path. */
   | "address-in-use"
-  /** A multicast peer has stopped sending heartbeats, without a close notice. */
-  | "peer-silent"
-  /** The same, and no peer on another host is left: the network may have failed. */
-  | "peers-silent"
-  /** A pair refused a connection because it already has a peer. */
+  | "address-refused"
+  | "blocks-publisher"
+  | "broker-refused"
+  | "busy-event-loop"
+  | "cannot-connect"
+  | "client-refused"
+  | "device-silent"
+  | "history-full"
+  | "interface-down"
+  | "jobs-removed"
+  | "key-mismatch"
+  | "long-job"
+  | "loop-found"
+  | "loop-suspected"
+  | "mesh-full"
+  | "message-too-large"
+  | "missing-packets"
+  | "multicast-failed"
+  | "network-changed"
+  | "no-route"
+  | "old-version"
   | "pair-taken"
-  /** A client connected and disconnected without sending anything, as a health check does. */
-  | "port-probe";
+  | "passive-skipped"
+  | "peer-replaced"
+  | "peer-silent"
+  | "peers-silent"
+  | "port-probe"
+  | "public-address"
+  | "reactant-queue"
+  | "request-denied"
+  | "round-trips"
+  | "route-failed"
+  | "server-refused"
+  | "session-lost"
+  | "setting-stays"
+  | "slow-handshake"
+  | "stream-problem"
+  | "unfinished-jobs"
+  | "value-stays";
 
 /**
  * @internal The reason in the ZMTP ERROR with which a pair refuses a second peer. It is part of the
@@ -258,15 +284,16 @@ export function ignoredOptionIncident(option: string, why: string): OtherInciden
   return { kind: "option-ignored", message: `the option ${option} has no effect: ${why}` };
 }
 
-/** An incident about any other failure, with its `cause`. */
+/** An incident about any other failure. `code` applies unless `cause` has a more exact one. */
 export function failureIncident(
   kind: FailureIncident["kind"],
   what: string,
   cause: unknown,
+  code?: IncidentCode,
 ): FailureIncident {
   // A reactant may throw anything, also the error of another transport.
-  const code = kind === "reactant-failed" ? undefined : codeOf(cause);
-  return { kind, message: because(what, cause), cause, ...code };
+  const exact = kind === "reactant-failed" ? undefined : codeOf(cause);
+  return { kind, message: because(what, cause), cause, ...(code && { code }), ...exact };
 }
 
 function codeOf(error: unknown): { readonly code: IncidentCode } | undefined {

@@ -194,3 +194,11 @@ test("it keeps no process alive", () => {
   ration.report(dropped("a.T"));
   expect([clock.timerCount, clock.referencedCount]).toEqual([1, 0]);
 });
+
+test("a flood with one code does not hold back another code of its kind", () => {
+  take(100, { kind: "slow-handler", code: "round-trips", message: "it waits" });
+  ration.report({ kind: "slow-handler", code: "unfinished-jobs", message: "it closed" });
+  expect(told.at(-1)).toMatchObject({ code: "unfinished-jobs" });
+  ration.end();
+  expect(told.at(-1)).toMatchObject({ code: "round-trips", count: 80 });
+});

@@ -3,7 +3,7 @@
  *
  * Any client that can reach a ganglion can cause millions of failures there, and reporting each
  * would do more harm than the failures. So only the first twenty incidents of a series are reported
- * immediately. The incidents of a series have the same kind, and either the same topic or the same
+ * immediately. The incidents of a series have the same kind and code, and the same topic or the same
  * cause and host; reactant failures also have the same source location. Further incidents are
  * summarized in one incident with a count at the end of each period. The first period lasts ten
  * seconds; it doubles while incidents continue, up to an hour. After a whole period without
@@ -17,8 +17,17 @@ import { type Clock, systemClock } from "../io/clock.ts";
 import { PlexoError } from "../util/errors.ts";
 import { userFramesOf } from "../util/text/stack-frames.ts";
 
-/** How many incidents of one series are reported individually by default. */
-const individualMaxDefault = 20;
+/** How many incidents of one series are reported individually. No other place decides that. */
+function individualMaxOf({ kind, code }: Incident): number {
+  // Each failed `transmit` has its own caller, but a device can make a route fail at any rate.
+  if (kind === "transmit-failed" && code !== "route-failed") return Infinity;
+  // These repeat only twice a minute, and `why` would take a late summary for a solved problem.
+  if (code === "blocks-publisher" || code === "passive-skipped") return Infinity;
+  // These fail again for each datagram or socket.
+  if (code === "multicast-failed" || code === "address-in-use") return 1;
+  return 20;
+}
+
 const periodMsMin = 10_000;
 const periodMsMax = 3_600_000;
 /**
@@ -50,7 +59,7 @@ export class IncidentRateLimiter {
   readonly #emit: (incident: Incident) => void;
   readonly #clock: Clock;
   readonly #alarm: Alarm;
-  /** Keyed by kind and, for messages, reason; then by the result of `subjectOf`. */
+  /** Keyed by kind or reason, and code; then by the result of `subjectOf`. */
   readonly #series = new Map<string, Map<string, Series>>();
   #isEnded = false;
 
@@ -65,14 +74,10 @@ export class IncidentRateLimiter {
   /**
    * Reports the incident, or adds it to the next summary.
    * @param address The remote address, if the incident is about an outgoing connection.
-   * @param individualMax How many incidents of its series are reported individually.
    */
-  report(
-    incident: Incident,
-    address?: StreamAddress,
-    individualMax: number = individualMaxDefault,
-  ): void {
-    if (this.#isEnded) {
+  report(incident: Incident, address?: StreamAddress): void {
+    const individualMax = individualMaxOf(incident);
+    if (this.#isEnded || individualMax === Infinity) {
       this.#emit(incident);
       return;
     }
@@ -98,8 +103,8 @@ export class IncidentRateLimiter {
   }
 
   #seriesOf(incident: Incident, address: StreamAddress | undefined): Series {
-    const { kind, reason } = incident;
-    const group = reason ?? kind;
+    const { kind, reason, code } = incident;
+    const group = code === undefined ? (reason ?? kind) : `${reason ?? kind} ${code}`;
     let bySubject = this.#series.get(group);
     if (bySubject === undefined) {
       bySubject = new Map();
@@ -173,8 +178,8 @@ function subjectOf(incident: Incident, address: StreamAddress | undefined): stri
   }
   if (topic !== undefined) return topic;
   const details = cause instanceof PlexoError ? cause.details : {};
-  // If no connection was established, the address is in the cause.
-  const given = address ?? details["address"];
+  // If no connection was established, the address is in the cause. So is a device's route.
+  const given = address ?? details["address"] ?? details["route"];
   const isHostOnly = address === undefined && remote !== undefined;
   const where = isHostOnly ? hostOf(remote) : JSON.stringify(given);
   // Distinguish errors by the keys of their details. The peer often controls the values.

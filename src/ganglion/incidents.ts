@@ -9,14 +9,12 @@ import {
   withSimilarTopic,
 } from "../core/incident.ts";
 import { Registration, type Subscription } from "../core/subscription.ts";
+import type { StreamAddress } from "../io/address.ts";
 import { callSafely } from "../util/waiting/call-safely.ts";
 import { IncidentRateLimiter } from "./incident-rate-limiter.ts";
 
 export class Incidents {
-  /** Summarizes incidents that a peer or a reactant causes repeatedly. */
-  readonly rateLimiter: IncidentRateLimiter = new IncidentRateLimiter((incident) =>
-    this.dispatch(incident, false),
-  );
+  readonly #rateLimiter = new IncidentRateLimiter((incident) => this.dispatch(incident, false));
   readonly #reporter = new IncidentReporter();
   readonly #junction: () => Junction | undefined;
   readonly #wanted: () => Iterable<string>;
@@ -36,17 +34,14 @@ export class Incidents {
     return this.#reporter.subscribe(listener);
   }
 
-  /**
-   * Reports an incident of this ganglion. Failures of `transmit` are not rate-limited, because each
-   * has its own caller.
-   */
-  report(incident: Incident): void {
-    if (incident.kind === "transmit-failed") this.dispatch(incident, false);
-    else this.rateLimiter.report(incident);
+  /** Reports an incident of this ganglion, within its rate limit. */
+  report(incident: Incident, address: StreamAddress | undefined): void {
+    this.#rateLimiter.report(incident, address);
   }
 
   /**
-   * Notifies the listeners of this ganglion and of its plexus. Without any, reports to the process.
+   * Delivers an incident that has passed the rate limit here or in an inner ganglion: to the
+   * listeners of this ganglion and of its plexus, or else to the process.
    * @param isHandled True if a listener has already received the incident.
    */
   dispatch(reported: Incident, isHandled: boolean): void {
@@ -62,7 +57,7 @@ export class Incidents {
 
   /** Reports the pending summaries, and removes all listeners. */
   end(): void {
-    this.rateLimiter.end();
+    this.#rateLimiter.end();
     this.#reporter.end();
   }
 }

@@ -3,7 +3,6 @@ import { failureIncident, type Incident } from "../core/incident.ts";
 
 /** What `Opening` needs from its ganglion. */
 export interface OpeningOwner {
-  readonly name: string;
   report(incident: Incident): void;
   readinessChanged(): void;
 }
@@ -51,8 +50,9 @@ export class Opening {
     this.#error = cause;
     this.#owner.readinessChanged();
     if (this.#isWatched) return;
-    const incident = failureIncident("connection-failed", "the ganglion cannot be opened", cause);
-    this.#owner.report({ ganglion: this.#owner.name, ...incident });
+    this.#owner.report(
+      failureIncident("connection-failed", "the ganglion cannot be opened", cause),
+    );
   }
 }
 

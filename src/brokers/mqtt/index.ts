@@ -8,7 +8,7 @@
 
 import type { SubscribeState } from "../../core/ganglion.ts";
 import type { Impulse } from "../../core/impulse.ts";
-import { dropIncident, failureIncident, type Incident } from "../../core/incident.ts";
+import { dropIncident, failureIncident } from "../../core/incident.ts";
 import { closeWithin, handlersEndMs } from "../../core/linger.ts";
 import type { Requests } from "../../core/native-requests.ts";
 import type { Neuron } from "../../core/neuron.ts";
@@ -103,7 +103,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     this.#adapters = new DeviceAdapters(options, () => this.#stateChanged());
     this.#outbox = new Outbox(`send queue of ${this.name}`, options.queue, queueBytesMax);
     const traces = (this.#traces = new OutgoingTraces(options.traceContext, (what, cause) => {
-      this.#report(failureIncident("connection-failed", what, cause));
+      this.report(failureIncident("connection-failed", what, cause));
     }));
     const link = (this.#link = new MqttLink(linkOptions, {
       check: (connection) => this.#check(connection),
@@ -115,12 +115,12 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
         this.#outbox.flush();
       },
       report: (incident) => {
-        this.#report(incident);
+        this.report(incident);
         if (!this.#hasAttempted) this.#attemptFinished();
       },
     }));
     this.#pauses = new BrokerGuard(this.#link, options.heartbeatMs, () => this.readinessChanged());
-    this.#broker = new LinkBroker(link, (incident) => this.#report(incident), this.otherCounters);
+    this.#broker = new LinkBroker(link, (incident) => this.report(incident), this.otherCounters);
     this.#receiver = this.#makeReceiver(qos);
     this.interest = new BrokerInterest({
       relevant: this.relevantTopics,
@@ -171,8 +171,8 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       plexusId: () => this.junction?.nodeId,
       received: heard,
       malformed,
-      tooLong: (topic, cause) => this.#report({ topic, ...dropIncident("unsendable", 1, cause) }),
-      report: (incident) => this.#report(incident),
+      tooLong: (topic, cause) => this.report({ topic, ...dropIncident("unsendable", 1, cause) }),
+      report: (incident) => this.report(incident),
       sent: () => this.#sent(undefined),
       publishDenied: (topic, what) => this.junction?.senderFor?.(this).publishDenied(topic, what),
       patternRefused: () => this.interest.notePatternRefused(),
@@ -215,14 +215,15 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
         this.otherCounters.countDropped("unclaimed", 1);
         return false;
       },
-      report: (incident) => this.#report(incident),
+      report: (incident) => this.report(incident),
       admitsReading: (topic) => this.#adapters.admitsReading(topic),
       called: (topic, bytes, notes) => this.#calls.receive(topic, bytes, notes),
       refused: (topic, cause) => {
         if (isPattern(topic)) this.interest.notePatternRefused();
-        this.#report({
+        const what = "a subscription failed";
+        this.report({
           topic,
-          ...failureIncident("connection-failed", "a subscription failed", cause),
+          ...failureIncident("connection-failed", what, cause, "broker-refused"),
         });
       },
     });
@@ -252,10 +253,6 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       },
       malformed: (topic, cause) => this.droppedElsewhere("malformed", topic, cause),
     };
-  }
-
-  #report(incident: Incident): void {
-    this.report({ ganglion: this.name, ...incident });
   }
 
   // The connection.
@@ -294,7 +291,11 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       this.#isForDevicesOnly = isForDevicesOnly;
       this.junction?.changed(this);
       if (isForDevicesOnly)
-        this.#report({ kind: "peer-refused", message: versionError(this.#address).message });
+        this.report({
+          kind: "peer-refused",
+          code: "old-version",
+          message: versionError(this.#address).message,
+        });
     }
     this.#control.connected();
     this.#outbox.connect(this.#sender);
@@ -323,7 +324,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     if (count === 0) return;
     this.otherCounters.countDropped("unconfirmed", count);
     const why = `the connection to the MQTT broker at ${this.#address} ended; messages sent before may not have arrived`;
-    this.#report(dropIncident("unconfirmed", count, new TransportError(why)));
+    this.report(dropIncident("unconfirmed", count, new TransportError(why)));
   }
 
   // Sending.
@@ -430,9 +431,9 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
         sender,
         dropped: (reason, cause) => {
           this.otherCounters.countDropped(reason, 1);
-          if (cause !== undefined) this.#report(dropIncident(reason, 1, cause));
+          if (cause !== undefined) this.report(dropIncident(reason, 1, cause));
         },
-        report: (incident) => this.#report(incident),
+        report: (incident) => this.report(incident),
       },
       this.#link,
       this.#topics,

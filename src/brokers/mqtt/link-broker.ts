@@ -76,7 +76,9 @@ export class LinkBroker implements Broker {
         ready.open();
         if (isCut) this.#reportCut(filter);
         if (refusal === undefined) return;
-        this.#report(failureIncident("connection-failed", "a subscription failed", refusal));
+        this.#report(
+          failureIncident("connection-failed", "a subscription failed", refusal, "broker-refused"),
+        );
       },
     };
     this.#link.subscriptions.add(subscriber);

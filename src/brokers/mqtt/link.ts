@@ -94,8 +94,8 @@ export class MqttLink {
       },
       report: (error, isRepeat) => {
         if (isRepeat) return;
-        const incident = failureIncident("connection-failed", "there is no connection yet", error);
-        this.#owner.report({ ...incident, code: "cannot-connect" });
+        const what = "there is no connection yet";
+        this.#owner.report(failureIncident("connection-failed", what, error, "cannot-connect"));
       },
     };
   }

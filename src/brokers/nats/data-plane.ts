@@ -76,7 +76,7 @@ export interface DataPlaneOwner {
   writable(): void;
   /** The server has refused a subscription with wildcards. */
   patternRefused(): void;
-  /** Reports a failure that no caller can catch. */
+  /** Reports a problem of a stream that no caller can catch. */
   failed(what: string, cause: unknown): void;
   report(incident: Incident): void;
   /** The server will never have this message. */

@@ -11,7 +11,12 @@
 
 import type { SubscribeState } from "../../core/ganglion.ts";
 import type { Impulse } from "../../core/impulse.ts";
-import { type DropReason, dropIncident, failureIncident } from "../../core/incident.ts";
+import {
+  type DropReason,
+  dropIncident,
+  failureIncident,
+  type IncidentCode,
+} from "../../core/incident.ts";
 import { handlersEndMs } from "../../core/linger.ts";
 import type { Requests } from "../../core/native-requests.ts";
 import type { Neuron } from "../../core/neuron.ts";
@@ -143,8 +148,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       disconnected: (server, unconfirmedCount) => this.#disconnected(server, unconfirmedCount),
       writable: () => this.#outbox.flush(),
       refused: (subject, cause) => this.#publishDenied(subject, cause),
-      failed: (what, cause, subject) => {
-        this.#failed(what, cause, subject);
+      failed: (what, cause, subject, code) => {
+        this.#failed(what, cause, code, subject);
         this.#attemptFinished();
       },
     });
@@ -203,8 +208,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       called: (topic, payload, notes) => this.#calls.receive(topic, payload, notes),
       writable: () => this.#outbox.flush(),
       patternRefused: () => this.interest.notePatternRefused(),
-      failed: (what, cause) => this.#failed(what, cause),
-      report: (incident) => this.report({ ganglion: this.name, ...incident }),
+      failed: (what, cause) => this.#failed(what, cause, "stream-problem"),
+      report: (incident) => this.report(incident),
       refused: (synapse, cause) => this.#refused(synapse, "refused", cause),
     };
     if (stream === undefined) {
@@ -263,7 +268,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       },
       report: (cause, topic) => {
         const { message } = cause;
-        const incident = { kind: "store-failed", message, cause, ganglion: this.name } as const;
+        const incident = { kind: "store-failed", message, cause } as const;
         this.report(topic === undefined ? incident : { topic, ...incident });
       },
     });
@@ -292,10 +297,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
         this.junction?.heard?.(message, this, peer, topic);
       },
       malformed: (topic, cause) => this.droppedElsewhere("malformed", topic, cause),
-      tooLong: (topic, cause) => {
-        this.report({ topic, ganglion: this.name, ...dropIncident("unsendable", 1, cause) });
-      },
-      report: (incident) => this.report({ ganglion: this.name, ...incident }),
+      tooLong: (topic, cause) => this.report({ topic, ...dropIncident("unsendable", 1, cause) }),
+      report: (incident) => this.report(incident),
       sent: () => this.#sent(undefined),
       publishDenied: (topic, what) => this.junction?.senderFor?.(this).publishDenied(topic, what),
       patternRefused: () => this.interest.notePatternRefused(),
@@ -426,7 +429,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.readinessChanged();
     const lost = `the connection to the NATS server at ${server} was lost`;
     if (!(this.isClosing || this.#link.isClosing)) {
-      this.report({ kind: "connection-lost", message: lost, ganglion: this.name, remote: server });
+      this.report({ kind: "connection-lost", message: lost, remote: server });
       this.junction?.talkersChanged?.(this);
     }
     this.#countUnconfirmed(unconfirmedCount, lost);
@@ -436,12 +439,12 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     if (count === 0) return;
     this.otherCounters.countDropped("unconfirmed", count);
     const cause = new TransportError(`${why}; messages sent before may not have arrived`);
-    this.report({ ganglion: this.name, ...dropIncident("unconfirmed", count, cause) });
+    this.report(dropIncident("unconfirmed", count, cause));
   }
 
-  #failed(what: string, cause: unknown, subject?: string): void {
+  #failed(what: string, cause: unknown, code?: IncidentCode, subject?: string): void {
     const topic = subject === undefined ? undefined : this.#subjects.topicIn(subject);
-    const incident = { ganglion: this.name, ...failureIncident("connection-failed", what, cause) };
+    const incident = failureIncident("connection-failed", what, cause, code);
     this.report(topic === undefined ? incident : { topic, ...incident });
   }
 
@@ -586,7 +589,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     if (this.#deniedSubjects.has(target)) return;
     if (this.#deniedSubjects.size === deniedSubjectsMax) this.#deniedSubjects.clear();
     this.#deniedSubjects.add(target);
-    this.#failed(`the NATS server does not let this client publish to ${subject}`, cause);
+    const what = `the NATS server does not let this client publish to ${subject}`;
+    this.#failed(what, cause, "broker-refused");
   }
 
   // Control messages.

@@ -64,7 +64,7 @@ export interface NatsLinkOwner {
    * Reports a failure that no caller can catch.
    * @param subject The affected subject, if any.
    */
-  failed(what: string, cause: unknown, subject?: string): void;
+  failed(what: string, cause: unknown, subject?: string, code?: "broker-refused"): void;
 }
 
 /** A subscription that survives reconnects. */
@@ -290,7 +290,7 @@ export class NatsLink {
     const isOptional = refused.length > 0 && refused.every((each) => each.isOptional === true);
     // A program works without optional and service discovery subscriptions. The carrier judges control subjects.
     const isNeeded = !isOptional && !isControlSubject(subject) && !isDiscoverySubject(subject);
-    if (isNeeded) this.#owner.failed(what, cause, subject);
+    if (isNeeded) this.#owner.failed(what, cause, subject, "broker-refused");
   }
 
   #connected(connection: NatsConnection): void {

@@ -474,7 +474,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
         this.#tried(consumer);
         const what = `${consumer.target} cannot be consumed from the stream ${this.#options.name}`;
         if (!consumer.isEnding) {
-          const incident = failureIncident("connection-failed", what, cause);
+          const incident = failureIncident("connection-failed", what, cause, "stream-problem");
           const isAtLimit = isServerError(cause, consumerLimitReached);
           this.#owner.report(isAtLimit ? { ...incident, message: explain(what, cause) } : incident);
         }
@@ -623,7 +623,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     const message =
       `close has returned unfinished jobs (${unfinishedCount}), which another worker will repeat; ` +
       "set lingerMs above the duration of the longest job";
-    this.#owner.report({ kind: "slow-handler", message });
+    this.#owner.report({ kind: "slow-handler", code: "unfinished-jobs", message });
   }
 
   async close(lingerOver: Promise<void>): Promise<number> {

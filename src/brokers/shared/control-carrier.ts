@@ -391,7 +391,13 @@ export class BrokeredControl implements Talk {
     const message =
       `${names.server} does not let this client ${action} to ${nameOf(permission)}, so no heartbeats, ` +
       `snapshots or replies of ${topic} get through; see docs/permissions.md for what its login needs`;
-    this.#owner.report({ kind: "connection-failed", topic, message, cause });
+    this.#owner.report({
+      kind: "connection-failed",
+      code: "broker-refused",
+      topic,
+      message,
+      cause,
+    });
   }
 
   /** The server has refused a message, so heartbeats and snapshots must not carry its value past it. */
@@ -497,7 +503,7 @@ export class BrokeredControl implements Talk {
     const message =
       `a program on ${this.#link.names.server} uses subjects of ${topic} on which a reader may publish, so it ` +
       "exchanges no heartbeats, snapshots or replies with this one; upgrade it, or give plexo 0.10 the option protectedState";
-    this.#owner.report({ kind: "peer-refused", topic, message });
+    this.#owner.report({ kind: "peer-refused", code: "old-version", topic, message });
   }
 
   #isFirstReport(what: string): boolean {

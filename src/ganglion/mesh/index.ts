@@ -143,15 +143,13 @@ export class MeshGanglion extends PublishingGanglion {
     const { isLocal, hasOnlyLoopback } = network.interfaces;
     if (options.interface !== undefined && !isLocal && hasOnlyLoopback) {
       const message = `the interface ${options.interface} has no IPv4 address, so the mesh stays on this machine until it has one`;
-      this.#reportSoon({ kind: "loopback-only", message });
+      this.#reportSoon({ kind: "loopback-only", code: "interface-down", message });
     }
   }
 
   /** Deferred, so that the caller of `openGanglion` can add a listener first. */
   #reportSoon(incident: Incident): void {
-    const report = (): void =>
-      this.incidents.rateLimiter.report({ ganglion: this.name, ...incident });
-    systemClock.startTimer(0, report).unref();
+    systemClock.startTimer(0, () => this.report(incident)).unref();
   }
 
   async #failToOpen(cause: Error): Promise<never> {
@@ -208,8 +206,7 @@ export class MeshGanglion extends PublishingGanglion {
     this.otherCounters.received += 1;
     this.otherCounters.countDropped("malformed", 1);
     const message = because(`a datagram or connection from ${remote} was dropped`, cause);
-    const incident = { kind: "dropped", reason: "malformed", message, remote, cause } as const;
-    this.incidents.rateLimiter.report({ ...incident, ganglion: this.name });
+    this.report({ kind: "dropped", reason: "malformed", message, remote, cause });
   }
 
   // The start.

@@ -44,7 +44,7 @@ export function incidentOf(problem: MeshProblem, { name, isOpen, confinement }: 
       const { host, mismatch } = problem;
       const where = isLoopback(host) ? "on this machine" : `at ${host}`;
       const message = `a program of this mesh ${where} ${mismatches[mismatch]}, so they exchange nothing; give both the same key file, by PLEXO_KEY or ?key=FILE`;
-      return { kind: "peer-refused", remote: host, message };
+      return { kind: "peer-refused", code: "key-mismatch", remote: host, message };
     }
     case "unreachable": {
       const at = problem.at.map(formatAddress).join(" or ");
@@ -57,11 +57,8 @@ export function incidentOf(problem: MeshProblem, { name, isOpen, confinement }: 
     }
     case "refused": {
       const remote = formatAddress(problem.at);
-      return {
-        kind: "peer-refused",
-        remote,
-        message: `${remote} is not contacted: ${confinement ?? problem.why}`,
-      };
+      const message = `${remote} is not contacted: ${confinement ?? problem.why}`;
+      return { kind: "peer-refused", code: "address-refused", remote, message };
     }
     case "seed": {
       const { host, port } = problem.seed;
@@ -85,11 +82,12 @@ export function incidentOf(problem: MeshProblem, { name, isOpen, confinement }: 
     }
     case "public": {
       const message = `a mesh without a key uses only private addresses, unlike ${problem.hosts.join(" and ")}, so it stays on this machine; give all members the same key file, by PLEXO_KEY or ?key=FILE`;
-      return { kind: "loopback-only", message };
+      return { kind: "loopback-only", code: "public-address", message };
     }
     case "full":
       return {
         kind: "peer-refused",
+        code: "mesh-full",
         message: `a mesh has at most ${peersMax} peers, and more have appeared`,
       };
   }

@@ -13,9 +13,9 @@ function makeTroubles(): {
 } {
   const told: Incident[] = [];
   const counters = new Counters();
-  const name = "multicast://239.255.0.0/16:5560";
   const ration = new IncidentRateLimiter((incident) => told.push(incident));
-  return { troubles: new IncidentReporter({ name }, counters, ration), counters, ration, told };
+  const troubles = new IncidentReporter((incident) => ration.report(incident), counters);
+  return { troubles, counters, ration, told };
 }
 
 test("a failure of every datagram is reported once, and the number of the others at the end", () => {

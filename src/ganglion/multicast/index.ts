@@ -54,7 +54,7 @@ const portDefault = 5560;
 export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   readonly #reach: Reach;
   readonly #controlPlane: ControlPlane;
-  readonly #reporter = new IncidentReporter(this, this.otherCounters, this.incidents.rateLimiter);
+  readonly #reporter = new IncidentReporter((each) => this.report(each), this.otherCounters);
   readonly #sockets: NodeSockets;
   readonly #loopbackCheck: LoopbackCheck;
   readonly #noSubscriberCheck = new NoSubscriberCheck(

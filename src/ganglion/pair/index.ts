@@ -320,23 +320,15 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     this.peersChanged();
   }
 
-  #refused(link: PairLink, why: string): void {
-    this.report({
-      kind: "peer-refused",
-      message: `a connection from ${link.remote} was refused: ${why}`,
-      ...(why === pairTakenReason && { code: "pair-taken" }),
-      ganglion: this.name,
-      remote: link.remote,
-    });
+  #refused({ remote }: PairLink, why: string): void {
+    const code = why === pairTakenReason ? "pair-taken" : "slow-handshake";
+    const message = `a connection from ${remote} was refused: ${why}`;
+    this.report({ kind: "peer-refused", code, message, remote });
   }
 
-  #replaced(link: PairLink): void {
-    this.report({
-      kind: "connection-lost",
-      message: `the peer at ${link.remote} was replaced by a new connection`,
-      ganglion: this.name,
-      remote: link.remote,
-    });
+  #replaced({ remote }: PairLink): void {
+    const message = `the peer at ${remote} was replaced by a new connection`;
+    this.report({ kind: "connection-lost", code: "peer-replaced", message, remote });
   }
 
   #closed(link: PairLink, reason: CloseReason): void {

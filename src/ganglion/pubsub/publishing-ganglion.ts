@@ -71,7 +71,7 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
         }),
         hasOthers: (subscriber) => this.#hasOthers(subscriber),
         caughtUp: ({ link }) => link.caughtUp(),
-        report: (incident) => this.incidents.dispatch({ ...incident, ganglion: this.name }, false),
+        report: (incident) => this.report(incident),
       },
       stallMs,
     );

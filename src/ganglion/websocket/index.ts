@@ -261,7 +261,7 @@ export class WebSocketGanglion extends TransportGanglion {
     if (isNew) for (const target of this.#subscriptions.keys()) this.#checkReceives(target);
     if (hasGap) {
       const message = `${this.name} has lost this client's session, so messages may be missing`;
-      this.report({ kind: "connection-lost", ganglion: this.name, message });
+      this.report({ kind: "connection-lost", code: "session-lost", message });
     }
     this.#setStatus({ state: "connected" }, hasGap);
     this.#noticeReceived(welcome);
@@ -279,7 +279,7 @@ export class WebSocketGanglion extends TransportGanglion {
       const outlook = isExpired ? "a new token is needed" : "not retrying";
       this.#reportFailure("connection-failed", isFinal ? outlook : "retrying", error);
     } else if (code !== closeCodes.goingAway) {
-      this.report({ kind: "connection-lost", ganglion: this.name, message: error.message });
+      this.report({ kind: "connection-lost", message: error.message });
     }
   }
 
@@ -311,7 +311,7 @@ export class WebSocketGanglion extends TransportGanglion {
     what: string,
     cause: unknown,
   ): void {
-    this.report({ ganglion: this.name, ...failureIncident(kind, what, cause) });
+    this.report(failureIncident(kind, what, cause));
   }
 
   #notify(notice: ClientNotice): void {
@@ -334,7 +334,7 @@ export class WebSocketGanglion extends TransportGanglion {
     this.#droppedCount = droppedCount;
     this.otherCounters.countDropped("lost", count);
     const cause = new TransportError("the server's queue for this client was full");
-    this.report({ ganglion: this.name, ...dropIncident("lost", count, cause) });
+    this.report(dropIncident("lost", count, cause));
     this.#setStatus({ state: this.#state }, true);
   }
 
@@ -378,7 +378,7 @@ export class WebSocketGanglion extends TransportGanglion {
     const refusal = isAsked ? this.#refusalOf(target, "receive") : undefined;
     if (refusal === undefined) return;
     const { message } = refusal;
-    this.report({ kind: "peer-refused", ganglion: this.name, topic: target, message });
+    this.report({ kind: "peer-refused", code: "server-refused", topic: target, message });
   }
 
   protected override inEffect(): Promise<void> {

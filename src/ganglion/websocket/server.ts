@@ -90,7 +90,7 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
     }),
     hasOthers: (session) => this.#hasOthers(session),
     caughtUp: (session) => session.flushed(undefined),
-    report: (incident) => this.incidents.dispatch({ ...incident, ganglion: this.name }, false),
+    report: (incident) => this.report(incident),
   });
   #remote: string | undefined;
   #isReferenced = true;
@@ -193,12 +193,12 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
 
   #reportRefusal(remote: string, why: string): void {
     const message = onOneLine(`a client was refused: ${why.slice(0, 500)}`);
-    this.report({ kind: "peer-refused", ganglion: this.name, remote, message });
+    this.report({ kind: "peer-refused", code: "client-refused", remote, message });
   }
 
   #reportFailure(what: string, cause: unknown, remote?: string): void {
     const incident = failureIncident("connection-failed", what, cause);
-    this.report({ ganglion: this.name, ...(remote !== undefined && { remote }), ...incident });
+    this.report(remote === undefined ? incident : { remote, ...incident });
   }
 
   // Sessions.

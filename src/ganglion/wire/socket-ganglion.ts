@@ -2,7 +2,7 @@
 
 import type { ArrivalMetadata } from "../../core/impulse.ts";
 import { arrivedLabel, type Label, Origin } from "../../core/impulse-id.ts";
-import { type DropReason, failureIncident, type Incident } from "../../core/incident.ts";
+import { type DropReason, failureIncident, type IncidentCode } from "../../core/incident.ts";
 import { metadataOf } from "../../core/metadata-fields.ts";
 import type { Talk } from "../../core/talk.ts";
 import { isTopic, topicBytesMax } from "../../core/topic.ts";
@@ -177,27 +177,22 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   protected listenerFailed(cause: NonNullable<CloseReason>, place?: PeerAddress): void {
     const { greetingBytes, timeoutMs } = cause.details;
     const isProbe = greetingBytes === 0 && timeoutMs === undefined;
-    this.connectionFailed(cause, place, isProbe ? { code: "port-probe" } : {});
+    this.connectionFailed(cause, place, isProbe ? "port-probe" : undefined);
   }
 
   /** @param place The address of the peer, if the cause does not name it. */
   protected connectionFailed(
     cause: NonNullable<CloseReason>,
     place?: PeerAddress,
-    code: { readonly code?: "port-probe" } = {},
+    code?: IncidentCode,
   ): void {
     if (this.isClosing) return;
     if (place === undefined) {
-      const incident = failureIncident("connection-failed", "a connection failed", cause);
-      this.report({ ganglion: this.name, ...incident });
+      this.report(failureIncident("connection-failed", "a connection failed", cause));
     } else {
       const { remote, address } = place;
       const what = `a connection with ${remote} failed`;
-      const incident = failureIncident("connection-failed", what, cause);
-      this.incidents.rateLimiter.report(
-        { ganglion: this.name, remote, ...incident, ...code },
-        address,
-      );
+      this.report({ remote, ...failureIncident("connection-failed", what, cause, code) }, address);
     }
   }
 
@@ -232,30 +227,15 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   ): void {
     if (count === 0) return;
     this.otherCounters.countDropped(reason, count);
-    const incident: Incident = {
-      kind: "dropped",
-      reason,
-      count,
-      message,
-      ganglion: this.name,
-      remote,
-    };
-    this.incidents.rateLimiter.report(incident, address);
+    this.report({ kind: "dropped", reason, count, message, remote }, address);
   }
 
   /** Counts and reports a malformed message. */
   protected malformed(cause: PeerError, { remote, address }: WireLink): void {
     this.otherCounters.received += 1;
     this.otherCounters.countDropped("malformed", 1);
-    const incident: Incident = {
-      kind: "dropped",
-      reason: "malformed",
-      message: because(`a malformed message from ${remote} was dropped`, cause),
-      ganglion: this.name,
-      remote,
-      cause,
-    };
-    this.incidents.rateLimiter.report(incident, address);
+    const message = because(`a malformed message from ${remote} was dropped`, cause);
+    this.report({ kind: "dropped", reason: "malformed", message, remote, cause }, address);
   }
 
   #indexTopics(): TopicIndex<S> {

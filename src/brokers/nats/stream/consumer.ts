@@ -5,7 +5,7 @@
  * made of the service and the topic. Without a service, each ganglion has its own.
  */
 import type { ConsumerConfig, ConsumerInfo, JetStreamManager } from "@nats-io/jetstream";
-import type { Incident } from "../../../core/incident.ts";
+import { failureIncident, type Incident } from "../../../core/incident.ts";
 import type { BacklogStats } from "../../../core/stats.ts";
 import type { TopicPattern } from "../../../core/topic.ts";
 import { Alarm } from "../../../io/alarm.ts";
@@ -141,7 +141,12 @@ export class StreamConsumer {
       },
       info: () => this.#check(),
       failed: (what, cause) => owner.failed(`${target}: ${what}`, cause),
-      slow: (advice) => owner.report({ kind: "slow-handler", message: `${target}: ${advice}` }),
+      slow: (advice) =>
+        owner.report({
+          kind: "slow-handler",
+          code: "round-trips",
+          message: `${target}: ${advice}`,
+        }),
     });
     // The connection decides whether the process stays alive.
     this.#pollAlarm.unref();
@@ -389,7 +394,8 @@ export class StreamConsumer {
           `the retention of the stream ${name} has removed ${what}; ` +
             "give jobs their own stream, or raise its limits",
         );
-        this.#owner.failed(`jobs of ${this.target} may be lost`, cause);
+        const lost = `jobs of ${this.target} may be lost`;
+        this.#owner.report(failureIncident("connection-failed", lost, cause, "jobs-removed"));
       },
     });
   }

@@ -204,7 +204,7 @@ export class StreamReceiver {
     const message =
       `a job has been running for more than ${this.#options.ackWaitMs} ms (${describeDelivery(delivery)}); ` +
       "if its handler hangs, no other worker gets the job until this one ends";
-    this.#owner.report({ kind: "slow-handler", message, topic, delivery });
+    this.#owner.report({ kind: "slow-handler", code: "long-job", message, topic, delivery });
   }
 
   /** Resolves when the server has received all acks, or cannot be reached. */

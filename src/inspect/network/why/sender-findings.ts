@@ -97,7 +97,9 @@ export function connectionFindings(
  * peer.
  */
 function concernsOtherPeer(trouble: Trouble, missing: Side, snapshot: TopicSnapshot): boolean {
-  if (trouble.what === "peer-refused" || trouble.code !== undefined) return false;
+  const meansNoConnection = ["cannot-connect", "address-in-use", "pair-taken"];
+  if (trouble.what === "peer-refused" || meansNoConnection.includes(trouble.code ?? ""))
+    return false;
   const { latest, arrived } = snapshot.traffic(trouble.node);
   if (missing === "receiver") return (latest.receiverCount ?? 0) > 0;
   return arrived !== undefined && arrived.ageMs < ageOf(trouble);
