@@ -1,11 +1,13 @@
 /** Routes in a real plexus, with a clock and a broker connection that the test controls. */
 
+import { dropIncident, type Incident } from "../../src/core/incident.ts";
 import type { Neuron } from "../../src/core/neuron.ts";
 import type { State, StateEntry } from "../../src/core/state.ts";
 import type { Broker, BrokerMessage, DeviceAdapter } from "../../src/devices/host.ts";
 import { routesAdapter } from "../../src/devices/routes/adapter.ts";
 import { type FirmwareOptions, firmwaresOf } from "../../src/devices/routes/devices/firmwares.ts";
 import type { Route } from "../../src/devices/routes/index.ts";
+import { IncidentRateLimiter } from "../../src/ganglion/incident-rate-limiter.ts";
 import { InprocGanglion } from "../../src/ganglion/inproc.ts";
 import type { PlexusOptions } from "../../src/plexus/plexus.ts";
 import { quietPlexus } from "./wired.ts";
@@ -44,6 +46,9 @@ export function startAdapter(
   const watchers = new Set<(isConnected: boolean) => void>();
   const published: [topic: string, payload: string][] = [];
   const incidents: string[] = [];
+  /** What passes a ganglion's rate limit. */
+  const limited: Incident[] = [];
+  const limiter = new IncidentRateLimiter((incident) => limited.push(incident), new ManualClock());
   const dropped: Record<string, number> = {};
   const broker: Broker & { isConnected: boolean } = {
     isConnected: true,
@@ -66,9 +71,14 @@ export function startAdapter(
     sender: plexus.senderFor(ganglion),
     dropped(reason, cause) {
       dropped[reason] = (dropped[reason] ?? 0) + 1;
-      if (cause !== undefined) incidents.push(cause.message);
+      if (cause === undefined) return;
+      incidents.push(cause.message);
+      limiter.report(dropIncident(reason, 1, cause));
     },
-    report: ({ message }) => incidents.push(message),
+    report(incident) {
+      incidents.push(incident.message);
+      limiter.report(incident);
+    },
   });
   const deliver = (topic: string, given: unknown, isReplay: boolean) => {
     const isRaw = typeof given === "string" || given instanceof Uint8Array;
@@ -84,6 +94,8 @@ export function startAdapter(
     broker,
     published,
     incidents,
+    limited,
+    limiter,
     dropped,
     send: (topic: string, payload: unknown) => deliver(topic, payload, false),
     replay: (topic: string, payload: unknown) => deliver(topic, payload, true),

@@ -233,12 +233,22 @@ describe("bad input", () => {
     [{ field: "celsius", staleAfterMs: () => Number.NaN }, /staleAfterMs/],
     [{ field: "celsius", presence: { topic: "t/{tank}/c", online: fail } }, /planted/],
   ])("a failing function is counted each time, and reported rarely: %#", (options, text) => {
-    const { send, clock, dropped, incidents } = start(options);
+    const { send, dropped, limited, limiter } = start(options);
     for (let count = 0; count < 100; count++) send("t/A/c", "1");
-    clock.advance(10_000);
-    send("t/A/c", "1");
-    expect([dropped, incidents.length]).toEqual([{ undecodable: 101 }, 6]);
-    expect(incidents[0]).toMatch(text);
+    limiter.end();
+    expect([dropped, limited.length, limited[20].count]).toEqual([{ undecodable: 100 }, 21, 80]);
+    expect(limited[0].message).toMatch(text);
+  });
+
+  test("a route that fails for many devices does not hide the first failure of another", () => {
+    const { send, limited } = startRoutes([
+      routeIn("t/{tank}/c", Temperature, { read: fail }),
+      routeIn("s/{tank}/c", SetPoint, { read: fail }),
+    ]);
+    for (let tank = 0; tank < 100; tank++) send(`t/${tank}/c`, "1");
+    send("s/A/c", "1");
+    expect(limited).toHaveLength(21);
+    expect(limited[20].message).toContain(SetPoint.name);
   });
 
   test("at keysMax, stale keys make room, and known keys are still updated", async () => {

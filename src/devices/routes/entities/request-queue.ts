@@ -107,6 +107,6 @@ export class RequestQueue {
       cause,
     );
     const message = `${what}; permit this program to publish on ${quoted(topic)}, and restart it`;
-    this.#host.report({ kind: "status-request-failed", message, cause });
+    this.#host.report({ kind: "status-request-failed", code: "request-denied", message, cause });
   }
 }
