@@ -211,7 +211,7 @@ export class Monitor implements AsyncDisposable {
     const { host } = this.#internals;
     host.checkOpen();
     const failed = (what: string, cause: unknown): void =>
-      host.report({ ganglion: plexus.name, ...failureIncident("reactant-failed", what, cause) });
+      host.report(failureIncident("reactant-failed", what, cause));
     this.id = host.origin.text;
     const { onEvent, onlyMessages = false, startsAfter, log, describedBy } = options;
     this.#borrowedDirectory = describedBy && describedBy.#directory;

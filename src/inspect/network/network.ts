@@ -560,7 +560,7 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
         "a listener of the network failed",
         cause,
       );
-      this.#plexus.internals.host.report({ ganglion: this.#plexus.name, ...incident });
+      this.#plexus.report(incident);
     };
     const pacer = new Pacer(
       (key) => callSafely(() => changed(key), failed),

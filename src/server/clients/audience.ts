@@ -50,5 +50,11 @@ export function tooLongIncident(
   const message =
     `a message of ${byteCount} bytes exceeds the messageBytesMax for clients, ${messageBytesMax}; ` +
     "plexo serve raises it with --message-max";
-  return { op: "incident", kind: "peer-refused", topic: type.topic, message };
+  return {
+    op: "incident",
+    kind: "peer-refused",
+    code: "message-too-large",
+    topic: type.topic,
+    message,
+  };
 }
