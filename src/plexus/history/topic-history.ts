@@ -93,6 +93,7 @@ class TopicHistory implements SenderHistory {
     const message =
       `the history of ${topic} has reached its limit of ${this.buffer.bytesMax} bytes, so it is ` +
       "shorter than historyMs; lower historyMs, or send fewer or smaller messages";
-    host.report({ kind: "option-ignored", topic, ganglion: host.plexus.name, message });
+    const ganglion = host.plexus.name;
+    host.report({ kind: "option-ignored", code: "history-full", topic, ganglion, message });
   }
 }

@@ -38,6 +38,7 @@ export class LoopCheck {
 function pausedIncident(one: Segment, other: Segment): Incident {
   return {
     kind: "forwarding-paused",
+    code: "loop-found",
     message:
       `messages loop between ${one.name} and ${other.name}; forwarding between them ` +
       "is paused. If a second bridge joins them, give both ganglia the same segment",
@@ -47,6 +48,7 @@ function pausedIncident(one: Segment, other: Segment): Incident {
 function suspectIncident({ name }: Segment): Incident {
   return {
     kind: "forwarding-paused",
+    code: "loop-suspected",
     message:
       `identical messages arrive from ${name} more than ${repeatsMax} times a second; forwarding is paused ` +
       "to see whether they stop. If they do, another bridge is returning the forwarded messages: give the " +
