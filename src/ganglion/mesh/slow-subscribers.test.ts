@@ -58,7 +58,11 @@ describe.for(["mesh", "pubsub"] as const)("over %s", (transport) => {
     await send(1_000, 10);
     expect(Date.now() - startMs).toBeLessThan(14_000);
     expect(incidents).toMatchObject([
-      { topic: Frame.name, message: expect.stringContaining(`passive subscriber at ${host}:`) },
+      {
+        code: "passive-skipped",
+        topic: Frame.name,
+        message: expect.stringContaining(`passive subscriber at ${host}:`),
+      },
     ]);
     slow.callMs = 1;
     await sleep(5_000);
@@ -78,6 +82,7 @@ describe.for(["mesh", "pubsub"] as const)("over %s", (transport) => {
     await sleep(5_000);
     expect(slow.count).toBe(600);
     expect(incidents[0]?.message).toMatch(/has held back .*Frame.* for 3000 ms/);
+    expect(incidents[0]?.code).toBe("blocks-publisher");
   });
 
   test("why names the slow program and its topic, also when asked about another", async () => {

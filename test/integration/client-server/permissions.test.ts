@@ -36,7 +36,7 @@ test("a wrong token, another origin and a refused client are turned away", async
   const page = await connect({ token: "secret" });
   clients.clients[0].refuse();
   expect(await page.closed).toBe(4403);
-  expect(incidents[0]).toMatchObject({ kind: "peer-refused" });
+  expect(incidents[0]).toMatchObject({ kind: "peer-refused", code: "client-refused" });
 });
 
 test("a client writes only its key, whatever it declares or names", async () => {

@@ -348,6 +348,7 @@ test.each(["hangs", "closes"])(
     }
     const slow = {
       kind: "slow-handler",
+      code: "long-job",
       topic: Order.name,
       delivery: { sequence: 101, attempt: 1 },
     };

@@ -39,6 +39,7 @@ test("a requester that may not receive its replies learns which permission it la
     .toMatchObject([
       {
         kind: "connection-failed",
+        code: "broker-refused",
         topic: "dev.shop.Counted.json",
         message: expect.stringContaining("subscribe to $plexo.dev.shop.Counted.json.$values.*"),
       },
