@@ -66,7 +66,7 @@ export function subscribe<T>(
     if (isRepeat(message.header)) return;
     let value: T;
     try {
-      value = decode(neuron, message.data, message.header.isBase64);
+      value = decode(neuron, message.data);
     } catch (cause) {
       return connection.dropped("undecodable", neuron, cause);
     }
@@ -191,6 +191,6 @@ class Message {
   }
 
   get bytes(): Uint8Array {
-    return payloadBytes(this.data, this.header.isBase64);
+    return payloadBytes(this.data);
   }
 }

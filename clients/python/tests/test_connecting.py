@@ -3,7 +3,7 @@
 import asyncio
 import socket
 
-from support import TOKEN, free_port
+from support import TOKEN, free_port, until
 from websockets.asyncio.server import serve
 
 from plexo_connect import connect
@@ -30,3 +30,17 @@ async def test_a_redirect_is_followed(server):
         url = f"ws://127.0.0.1:{proxy.sockets[0].getsockname()[1]}"
         async with connect(url, token=TOKEN) as client:
             await client.ready()
+
+
+async def test_a_server_without_binary_frames_is_refused(caplog):
+    async def older(socket):
+        await socket.recv()
+        await socket.send('{"op":"welcome","seq":0,"messageBytesMax":1000}')
+        await socket.wait_closed()
+
+    async with serve(
+        older, "127.0.0.1", 0, select_subprotocol=lambda _, offered: offered[0]
+    ) as server:
+        url = f"ws://127.0.0.1:{server.sockets[0].getsockname()[1]}"
+        async with connect(url):
+            await until(lambda: "0.10 or older; upgrade it" in caplog.text)

@@ -59,7 +59,7 @@ async def test_only_the_stalled_change_is_repeated_on_another_replica(types):
         numbers = []
         connections.append(numbers)
         await socket.recv()
-        await socket.send('{"op":"welcome","seq":0,"messageBytesMax":1000}')
+        await socket.send('{"op":"welcome","seq":0,"messageBytesMax":1000,"binary":true}')
         async for frame in socket:
             headers = [json.loads(line.split("\t")[0]) for line in frame.splitlines() if line]
             numbers.extend(header["seq"] for header in headers if header["op"] == "publish")

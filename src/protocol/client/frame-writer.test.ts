@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { PeerError } from "../../util/errors.ts";
 import { Flow } from "./flow.ts";
 import { FrameWriter } from "./frame-writer.ts";
-import { asText, lineOf, payloadBytes, readLines } from "./lines.ts";
+import { asText, lineOf, readLines } from "./lines.ts";
 import { Parts } from "./parts.ts";
 
 /** Sends the payloads through a paced flow, and returns the frames and what arrives. */
@@ -22,7 +22,7 @@ function transfer(payloads, isBinary: boolean) {
       if (op === "part") parts.add(last);
       if (op !== "message") return;
       const whole = last === undefined ? last : parts.end(last);
-      arrived.push(isBase64 ? payloadBytes(whole, true) : whole);
+      arrived.push(isBase64 ? Buffer.from(whole, "base64") : whole);
     });
   }
   return { frames, arrived };

@@ -2,7 +2,7 @@
 import { parseBoundedJson } from "../../util/bounded-json.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { PeerError } from "../../util/errors.ts";
-import { base64Of, bytesOfBase64 } from "../../util/text/base64.ts";
+import { base64Of } from "../../util/text/base64.ts";
 import { Utf8Writer } from "../../util/text/utf8-writer.ts";
 import { decodeUtf8 } from "../utf8.ts";
 import type { ClientHeader, ServerHeader } from "./frames.ts";
@@ -131,13 +131,7 @@ export function linePayloadOf(bytes: Uint8Array, isJson: boolean): LinePayload {
   return bytes;
 }
 
-/**
- * Reverses `linePayloadOf`. The bytes never change, but may be a view into a larger buffer.
- * @throws {PeerError} if the base64 is malformed.
- */
-export function payloadBytes(payload: LinePayload, isBase64?: boolean): Uint8Array {
-  if (typeof payload !== "string") return payload;
-  const bytes = isBase64 ? bytesOfBase64(payload) : writer.write(payload);
-  if (bytes === undefined) throw new PeerError("a payload is not padded base64");
-  return bytes;
+/** Reverses `linePayloadOf`. The bytes never change, but may be a view into a larger buffer. */
+export function payloadBytes(payload: LinePayload): Uint8Array {
+  return typeof payload === "string" ? writer.write(payload) : payload;
 }

@@ -6,7 +6,8 @@ import { keyLengthMax, Refusal } from "../../protocol/client/check-header.ts";
 import { computedKeys } from "../../protocol/client/frames.ts";
 import { type LinePayload, payloadBytes } from "../../protocol/client/lines.ts";
 import { parseBoundedJson } from "../../util/bounded-json.ts";
-import { because, reasonOf } from "../../util/text/failure-reason.ts";
+import { bytesOfBase64 } from "../../util/text/base64.ts";
+import { because } from "../../util/text/failure-reason.ts";
 import { parseShared } from "../catalog/shared-decoding.ts";
 import type { Keys } from "./audience.ts";
 import type { DeclaredType } from "./declared-type.ts";
@@ -54,12 +55,8 @@ export function checkKey({ keys, type }: Access, key: string, field: string): vo
 /** @throws {Refusal} */
 export function bytesOf(hub: Hub, sent: LinePayload | undefined, isBase64?: boolean): Uint8Array {
   if (sent === undefined) throw new Refusal("payload", "the line needs a tab and a payload");
-  let bytes: Uint8Array;
-  try {
-    bytes = payloadBytes(sent, isBase64);
-  } catch (cause) {
-    throw new Refusal("payload", reasonOf(cause));
-  }
+  const bytes = isBase64 && typeof sent === "string" ? bytesOfBase64(sent) : payloadBytes(sent);
+  if (bytes === undefined) throw new Refusal("payload", "a payload is not padded base64");
   const { messageBytesMax } = hub.settings;
   if (bytes.length <= messageBytesMax) return bytes;
   throw new Refusal("limit", `a payload can have ${messageBytesMax} bytes (messageBytesMax)`);

@@ -7,6 +7,8 @@ import {
   payloadBytes,
   readLines,
 } from "../../../src/protocol/client/lines.ts";
+import { PeerError } from "../../../src/util/errors.ts";
+import { bytesOfBase64 } from "../../../src/util/text/base64.ts";
 import { messageTarget } from "../message-target.ts";
 import { asciiTokens, Finding, type FuzzTarget } from "../target.ts";
 
@@ -40,10 +42,10 @@ function verdictOf(header: Readonly<Record<string, unknown>>): string {
 function linesOf(sent: string | Uint8Array): { verdict: string; payload: Uint8Array }[] {
   const lines: ReturnType<typeof linesOf> = [];
   readLines(sent, (header, text = "") => {
-    lines.push({
-      verdict: verdictOf(header),
-      payload: payloadBytes(text, header["isBase64"] === true),
-    });
+    const isBase64 = header["isBase64"] === true && typeof text === "string";
+    const bytes = isBase64 ? bytesOfBase64(text) : payloadBytes(text);
+    if (bytes === undefined) throw new PeerError("a payload is not padded base64");
+    lines.push({ verdict: verdictOf(header), payload: bytes });
   });
   return lines;
 }

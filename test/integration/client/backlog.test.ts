@@ -46,7 +46,7 @@ async function startBacklog(op: string, listen: (client: Client, work: Work) => 
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 12);
     return "done";
   });
-  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024}');
+  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024,"binary":true}');
   await once(socket, "message");
   const lines = numbers.map(
     (call) => `${JSON.stringify({ op, id, call, key: `${call}` })}\t{"tank":"A","celsius":${call}}`,
@@ -111,7 +111,7 @@ test("late requests wait for their confirmations, and no request overtakes them"
   const linesOf = (op: string) => received.filter((header) => header["op"] === op);
   const handled: number[] = [];
   client.answer(SetTarget, ({ celsius }) => `${handled.push(celsius)}`, { concurrency: 10 });
-  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024}');
+  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024,"binary":true}');
   await expect.poll(() => linesOf("answer")).toHaveLength(1);
   const id = linesOf("answer")[0]?.["id"];
   const late = [1, 2, 3, 5];
@@ -148,7 +148,7 @@ test.each([
   });
   client.answer(SetTarget, () => `${seen.push("request")}`);
   const reply = client.ask(SetTarget, { tank: "A", celsius: 1 }, { timeoutMs: 60_000 });
-  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024}');
+  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024,"binary":true}');
   await expect.poll(() => ids.has("ask")).toBe(true);
   const line = (command: string, header: object, payload = '{"tank":"A","celsius":1}'): string =>
     `${JSON.stringify({ ...header, id: ids.get(command) })}\t${payload}`;
@@ -176,7 +176,7 @@ test.each(["reply", "error"])("a later message does not overtake a waiting %s", 
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 12);
   });
   const reply = client.ask(SetTarget, { tank: "A", celsius: 1 }, { timeoutMs: 60_000 });
-  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024}');
+  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024,"binary":true}');
   await expect.poll(() => ids.has("ask")).toBe(true);
   const message = JSON.stringify({ op: "message", id: ids.get("subscribe") });
   const lines = [
@@ -200,7 +200,7 @@ test("a state has a durable value when its transmit resolves, even behind a back
   const state = client.state(Target);
   client.react(Tick, () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 12));
   const stored = client.transmit(Target, 7);
-  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024}');
+  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024,"binary":true}');
   await expect.poll(() => ids.has("publish")).toBe(true);
   const lines = [
     `${JSON.stringify({ op: "message", id: ids.get("subscribe") })}\t1`,
@@ -210,4 +210,15 @@ test("a state has a durable value when its transmit resolves, even behind a back
   socket.send(lines.join("\n"));
   await stored;
   expect(state.entry()?.value).toBe(7);
+});
+
+test("a server without binary frames gets nothing, and the status says why", async () => {
+  const { client, socket } = await connectToScript();
+  const frames: unknown[] = [];
+  socket.on("message", (frame) => frames.push(frame));
+  await client.transmit(Temperature, { tank: "A", celsius: 1 });
+  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024}');
+  await once(socket, "close");
+  expect(frames).toEqual([]);
+  expect(client.status.getSnapshot().error?.message).toMatch(/0\.10 or older; upgrade the server/);
 });

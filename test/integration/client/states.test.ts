@@ -40,7 +40,7 @@ async function start() {
     socket.send(texts.join("\n"));
   }
   const tanks = client.state(Temperature);
-  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024}');
+  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024,"binary":true}');
   await send(entry("A", 10), entry("B", 10), ready(0));
   await tanks.ready;
   return { client, tanks, send };

@@ -145,7 +145,7 @@ class Channel:
         if self.receivers.pop(command_id, None) is not None:
             self.send(format_line("end", id=command_id))
 
-    def connected(self, message_bytes_max: int, window: SendWindow | None) -> None:
+    def connected(self, message_bytes_max: int, window: SendWindow) -> None:
         self.flow = Flow(self.send_ahead, window)
         # Only the first connection is progress, because a server may keep closing them.
         self.progress_ms = self.progress_ms or now_ms()

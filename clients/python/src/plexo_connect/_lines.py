@@ -3,7 +3,6 @@
 import json
 import sys
 import time
-from base64 import b64decode
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
@@ -111,7 +110,7 @@ def split_frame(frame: bytes, parts: list[bytes]) -> Iterator[tuple[Header, byte
         if parts and separator:
             payload = b"".join([*parts, payload])
             parts.clear()
-        yield header, b64decode(payload) if header.get("isBase64") else payload
+        yield header, payload
 
 
 def error_of(header: Header, payload: bytes) -> PlexoError:
