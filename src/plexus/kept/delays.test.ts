@@ -44,8 +44,22 @@ async function scene(start = {}, stateOptions = {}) {
     changes.push(`${value?.litres} ${stale?.reason ?? "fresh"}`);
   });
   await sleep(5_000);
-  const set = (litres) => tank.transmit(Level, { tank: "A", litres });
-  return { link, cable, state, changes, set };
+  const set = (litres, key = "A") => tank.transmit(Level, { tank: key, litres });
+  /** Lets heartbeats pass the value, as a sender's full queue does. @returns What sends it on. */
+  const setQueued = async (litres, key = "A") => {
+    link.isHeld = true;
+    await set(litres, key);
+    await sleep(10);
+    const at = link.queue.findIndex(({ bytes }) => Buffer.from(bytes).includes('"litres"'));
+    const [message] = link.queue.splice(at, 1);
+    link.isHeld = false;
+    return async () => {
+      link.queue.unshift(message);
+      link.deliver();
+      await sleep(10);
+    };
+  };
+  return { link, cable, state, changes, set, setQueued };
 }
 
 async function slowDown(link, toMs) {
@@ -75,6 +89,35 @@ describe.each([0, hourMs, -hourMs])("with clocks that differ by %i ms", (aheadMs
     for (; link.queue.length > 0; await sleep(100)) link.deliver();
     expect(changes).toEqual(["1 fresh", "1 silent", "2 silent"]);
   });
+
+  test.each([0, 300, 600])("the time in the sender's queue counts, %i ms later", async (ms) => {
+    const { state, changes, setQueued } = await scene({ aheadMs }, { staleAfterMs: 400 });
+    await sleep(ms);
+    const release = await setQueued(2);
+    await sleep(600);
+    await release();
+    expect(state.entry("A")).toMatchObject({ value: { litres: 2 }, stale: { reason: "expired" } });
+    // The link's own delay of up to 100 ms does not count.
+    expect(state.entry("A").ageMs).toSatisfy((ageMs) => ageMs >= 500 && ageMs <= 620);
+    expect(changes).not.toContain("2 fresh");
+  });
+});
+
+test("a value does not age because its sender's clock is set back", async () => {
+  const { state, set } = await scene({}, { staleAfterMs: 60_000 });
+  vi.setSystemTime(Date.now() - hourMs);
+  await set(2, "B");
+  await sleep(200);
+  expect(state.fresh("B")?.litres).toBe(2);
+});
+
+test("a queued value does not age because its sender's clock is set forward", async () => {
+  const { state, setQueued } = await scene({}, { staleAfterMs: 60_000 });
+  const release = await setQueued(2);
+  vi.setSystemTime(Date.now() + hourMs);
+  await sleep(1_200);
+  await release();
+  expect(state.fresh("A")?.litres).toBe(2);
 });
 
 test("a step of a clock makes nothing stale", async () => {

@@ -16,6 +16,7 @@ import type {
 import { type Change, GapRepair } from "./gap-repair.ts";
 import { InitialSync, type InitialSyncResult, type SyncOutcome } from "./initial-sync.ts";
 import { RouteProbe } from "./route-probe.ts";
+import { SendTimes } from "./send-times.ts";
 import { SenderDeadlines } from "./sender-deadlines.ts";
 import { beatMsMin, type LivenessEvent, rememberedMs, SenderLiveness } from "./sender-liveness.ts";
 import { StoreOwners } from "./store-owners.ts";
@@ -67,6 +68,7 @@ interface Sender {
   readonly liveness: SenderLiveness;
   readonly gaps: GapRepair;
   readonly ages: AgeRequests;
+  readonly sendTimes: SendTimes;
   /** See `confirmationCountOf`. */
   confirmationCount: number;
   /** True if it was unknown or stale, and only old messages from a stream have arrived since. */
@@ -163,6 +165,11 @@ export class TopicSubscriber<T> {
     );
   }
 
+  /** See `SendTimes.sentByMs`. The time is by the view's clock. */
+  sentByMsOf({ sender, sequence }: MessageId, version: number | undefined): number | undefined {
+    return this.#senders.get(sender)?.sendTimes.sentByMs(sequence, version);
+  }
+
   /**
    * Whether a message is covered by its sender: it has arrived, or the sender is alive and will
    * deliver it.
@@ -244,6 +251,7 @@ export class TopicSubscriber<T> {
     const { liveness, gaps } = sender;
     this.#setUnheard(sender, false);
     this.#noteStore(from, message.storeId);
+    sender.sendTimes.heartbeatArrived(message, this.view.nowMs());
     this.#checkPunctuality(sender, message, nowMs);
     if (!liveness.isLate) this.view.conflicts?.heartbeatReceived(from);
     this.#updateLiveness(sender, { kind: "heartbeat" }, nowMs);
@@ -621,6 +629,7 @@ export class TopicSubscriber<T> {
       liveness: new SenderLiveness(),
       gaps: new GapRepair(),
       ages: new AgeRequests(),
+      sendTimes: new SendTimes(),
       confirmationCount: 0,
       isUnheard: false,
     };

@@ -35,7 +35,7 @@ export interface ValueDetails {
   readonly sentAtMs?: number | undefined;
   /** When a stream stored its message, by the server's clock. */
   readonly storedAtMs?: number | undefined;
-  /** Its age by the times of a replay or a stream. Unlike `keptAtMs`, it does not order values. */
+  /** Its age by the times of a replay, a stream or its sender. Unlike `keptAtMs`, it does not order values. */
   readonly recordedAgeMs?: ((keptAtMs: number) => number) | undefined;
   /** `exact` if its sender has measured it just now; `unknown` if it may be of any age. */
   readonly age?: "exact" | "unknown" | undefined;
