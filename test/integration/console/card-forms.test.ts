@@ -1,11 +1,11 @@
-/** Which schema checks the forms of a setting's card, and what the card offers for a refused setting. */
+/** Which schema checks a setting's posts and forms, and what the card offers for a refused setting. */
+import { randomUUID } from "node:crypto";
 import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import * as z from "zod";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
 import { follow, topic } from "../../support/console/setting-site.ts";
-import { freePort } from "../../support/free-port.ts";
 
 const degrees = (unit = "°C") => z.number().meta({ unit });
 const setPointWith = (fields: z.ZodRawShape = {}) => {
@@ -17,9 +17,9 @@ const upTo = (max: number) => setPointWith({ target: degrees().max(max) });
 
 async function startSite() {
   const path = makeFolder();
+  const url = `mesh://${randomUUID().slice(0, 8)}`;
   const tokens = ["--token-file", path("admin"), "--read-token-file", path("read")];
-  const start = async () =>
-    startServe([`pair://127.0.0.1:${await freePort()}?bind`, "--store", path("store"), ...tokens]);
+  const start = () => startServe([url, "--store", path("store"), ...tokens]);
   let served = await start();
   const cards = async () =>
     (await served.call("overview", { search: "", limit: 10, selected: [] })).cards;
@@ -48,6 +48,10 @@ async function startSite() {
         .poll(async () => (await rowOf(key))?.durableSchema)
         .toContain(`"maximum": ${max}`);
     },
+    async post(tank: string, target: number) {
+      await expect.poll(() => rowOf(tank)).toMatchObject({ durableSchema: expect.any(String) });
+      return (await served.request(`/topics/${topic}`, { tank, target })).status;
+    },
     /** Makes the calls of the Change button. */
     async change(key: string, target: number) {
       await expect.poll(() => rowOf(key)).toMatchObject({ durableSchema: expect.any(String) });
@@ -65,6 +69,25 @@ async function upgradedSite(old: Neuron, current: Neuron, fields = {}) {
   await site.restart();
   return site;
 }
+
+test.each([true, false])("a post has its key's range; controller runs: %s", async (isRunning) => {
+  const Ale = setPointWith({ target: degrees().min(15).max(25) });
+  const site = await startSite();
+  await site.save(Ale, { tank: "A", target: 18 });
+  await site.save(upTo(14), { tank: "B", target: 2 });
+  await site.restart();
+  if (isRunning) await site.writer("ale", Ale);
+  const posts = [site.post("A", 20), site.post("A", 8), site.post("B", 8), site.post("B", 20)];
+  expect(await Promise.all(posts)).toEqual([202, 422, 202, 422]);
+  expect((await site.writer("ale", Ale)).state.fresh("A")).toMatchObject({ target: 20 });
+});
+
+test("a post has the raised limit of its key's running controller", async () => {
+  const site = await upgradedSite(upTo(30), upTo(40));
+  await site.writer("thermostat", upTo(40));
+  await site.expectLimit("A", 40);
+  expect(await site.post("A", 35)).toBe(202);
+});
 
 test("Change accepts what a raised limit allows", async () => {
   const site = await upgradedSite(upTo(30), upTo(40));
