@@ -114,6 +114,18 @@ test("a tank's card comes first, takes the rows of its entities, and warns of an
   ]);
 });
 
+test("a linked row's line names its device, because it has that device's whole past", async () => {
+  const { keep, query } = openOverview();
+  keep("plexo.devices.Reading", "sensor/a", { device: "Probe", name: "Heat", value: 9.3 });
+  keep("dev.Tank", "A", { tank: "A", entities: { temperature: "sensor/a" } });
+  keep("dev.SetPoint", "A", { tank: "A", celsius: 9 });
+  const { selected } = await query({ selected: (await query()).cards[0].rows });
+  expect(selected.map(({ name }) => name)).toEqual([
+    "Tank A Temperature: sensor/a",
+    "Tank A Set point",
+  ]);
+});
+
 test("a hydrometer shows its gravity first, and diagnostics displace no measurement", async () => {
   const { keep, texts } = openOverview();
   const diagnostics = { tiltDegrees: 52, batteryVolts: 4, intervalSeconds: 900 };
