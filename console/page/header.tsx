@@ -106,7 +106,8 @@ function Places(): VNode | null {
 
 function Totals(): VNode | null {
   if (status.value === undefined) return null;
-  const { programCount, silentCount, typeCount, perSecond, lostCount } = status.value;
+  const { programCount, silentCount, typeCount, perSecond, unloggedCount = 0 } = status.value;
+  const lostCount = status.value.lostCount + unloggedCount;
   return (
     <div class="totals row">
       <span>

@@ -46,6 +46,8 @@ export class PartWriter {
   partCount = 0;
   messageCount = 0;
   lostCount = 0;
+  /** The messages that a full disk has cost, without those that were lost before they came here. */
+  unwrittenCount = 0;
   readonly #settings: Settings;
   readonly #destination: Destination;
   readonly #onError: (error: Error) => void;
@@ -299,6 +301,7 @@ export class PartWriter {
     this.skip(event);
     const counts = { messageCount: 0, lostCount: 0 };
     addToCounts(counts, event);
+    this.unwrittenCount += counts.messageCount;
     this.#unrecordedCount += counts.messageCount + counts.lostCount;
   }
 
@@ -310,6 +313,7 @@ export class PartWriter {
     const lostCount = counts.lostCount - (stored?.lostCount ?? 0);
     this.messageCount -= messageCount;
     this.lostCount -= lostCount;
+    this.unwrittenCount += messageCount;
     this.#unrecordedCount += messageCount + lostCount;
     this.#hasSkipped = true;
     if (stored !== undefined) this.#finishedBytes += byteCount;

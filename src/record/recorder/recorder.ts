@@ -48,6 +48,8 @@ export interface Recorder extends AsyncDisposable {
 export interface EventRecorder extends Recorder {
   /** @internal True while a recorder with parts waits for room on the disk, and loses its events. */
   readonly isDiskFull?: boolean;
+  /** @internal How many messages a full disk has cost. */
+  readonly unwrittenCount?: number;
   /**
    * Records an event, and copies its payload. After `close()` or a failure it does nothing.
    * @returns A promise while the disk is behind; it never rejects. If you do not wait for it, messages
@@ -143,6 +145,10 @@ class QueuedRecorder implements EventRecorder {
 
   get isDiskFull(): boolean {
     return this.#writer.isDiskFull;
+  }
+
+  get unwrittenCount(): number {
+    return this.#writer.unwrittenCount;
   }
 
   write(event: MonitorEvent): Wait {

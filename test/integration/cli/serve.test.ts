@@ -305,12 +305,19 @@ test("a full disk stops only the log, also at the start", { tags: "long" }, asyn
     'plexo_serve_part_ok{part="log"} 0',
   );
 
+  await sender.transmit(level, 1.5);
+  await expect.poll(async () => (await served.call("status", {})).unloggedCount).toBeGreaterThan(0);
+
   rmSync(file("disk/other"));
   await expect
     .poll(() => sender.transmit(level, 2).then(() => served.json("/health")))
     .toMatchObject({ isOk: true });
+  const { unloggedCount, fileProblem } = await served.call("status", {});
   expect(await served.stop()).toBe(0);
   expect(await levelsIn(file("disk/log.mcap"))).toContain(2);
+  await using recording = await openRecording(file("disk/log.mcap"));
+  const { lostCount } = recording.info;
+  expect([unloggedCount, fileProblem]).toEqual([lostCount, expect.stringContaining("full disk")]);
 });
 
 test("the log goes on after its parts are deleted", { tags: "long" }, async (context) => {

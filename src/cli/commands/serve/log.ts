@@ -47,6 +47,10 @@ export class Log implements OwnLogOptions {
       ? "The disk is full. Nothing is recorded until there is room."
       : undefined);
 
+  get unwrittenCount(): number | undefined {
+    return this.recorder.unwrittenCount;
+  }
+
   /** Puts the events so far on the disk within a second, whatever `--flush-every` says. */
   flushSoon(): void {
     this.#flushTimer ??= systemClock.startTimer(soonMs, () => {
