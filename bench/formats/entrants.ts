@@ -56,8 +56,11 @@ export const entrants: readonly FormatEntrant[] = [
   },
   {
     name: "capnp",
-    reading: sample(capnpCodec(capnp.Reading), reading),
-    delivery: sample(capnpCodec(capnp.Delivery), { ...delivery, casks: [...delivery.casks] }),
+    reading: sample(capnpCodec(capnp.Reading, { enums: {} }), reading),
+    delivery: sample(capnpCodec(capnp.Delivery, { enums: {} }), {
+      ...delivery,
+      casks: [...delivery.casks],
+    }),
     curve: sample(capnpCodec(capnp.Curve), { ...curve, celsius: [...curve.celsius] }),
   },
 ];

@@ -1,7 +1,7 @@
 /** What a reader makes of single values after a binary type has changed. */
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, test } from "vitest";
-import { Colour, Specimen } from "../../test/support/capnp/specimen.capnp.ts";
+import { AnyOrder, Colour, Places, Specimen } from "../../test/support/capnp/specimen.capnp.ts";
 import { UsageError } from "../util/errors.ts";
 import { avroCodec } from "./avro.ts";
 import { capnpCodec } from "./capnp.ts";
@@ -240,10 +240,19 @@ describe("a payload counts as the worst value", () => {
 });
 
 describe("the option enums of capnpCodec", () => {
-  test("is compatible with a version without it, and with its own text", () => {
+  test("is required if a class may have enums, and the error names those fields", () => {
+    expect(() => capnpCodec(Specimen)).toThrow(/ uint16, colour, .*colours.*option enums/);
+    expect(() => capnpCodec(Places)).toThrow(/ places\.visits of Places/);
+    expect(() => capnpCodec(Places, { enums: {} })).not.toThrow();
+    // The discriminant of a union is no enum field.
+    expect(() => capnpCodec(AnyOrder)).not.toThrow();
+  });
+
+  test("is compatible with a version without names, and with its own text", () => {
     const named = capnpCodec(Specimen, { enums: { colour: Colour, colours: Colour } });
-    expect(judge(named, capnpCodec(Specimen)).kind).toBe("compatible");
-    expect(judge(capnpCodec(Specimen), named).kind).toBe("compatible");
+    const unnamed = capnpCodec(Specimen, { enums: {} });
+    expect(judge(named, unnamed).kind).toBe("compatible");
+    expect(judge(unnamed, named).kind).toBe("compatible");
     const { text } = capnpMode("OFF", "ON").schema;
     expect(capnpCodec(text).schema.text).toBe(text);
   });

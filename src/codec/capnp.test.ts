@@ -7,13 +7,13 @@ import { specimenVectors, vectorBytes } from "../../test/support/capnp/vectors.t
 import { CodecError, UsageError } from "../util/errors.ts";
 import { capnpCodec } from "./capnp.ts";
 
-const specimen = capnpCodec(schema.Specimen);
+const specimen = capnpCodec(schema.Specimen, { enums: {} });
 const tree = capnpCodec(schema.Tree);
 const classes = new Map<string, unknown>(Object.entries(schema));
 
 /** Of any of the structs; the type is that of most. */
 function codecOf(struct: string): typeof specimen {
-  return capnpCodec(classes.get(struct) as typeof schema.Specimen);
+  return capnpCodec(classes.get(struct) as typeof schema.Specimen, { enums: {} });
 }
 
 /** Packs whole words, without joining those that are zero. */
@@ -112,7 +112,7 @@ describe("compared with capnp-es", () => {
 describe("schemas that have changed", () => {
   const older = vectorBytes(specimenVectors, "older places");
   const newer = vectorBytes(specimenVectors, "newer places");
-  const places = capnpCodec(schema.Places);
+  const places = capnpCodec(schema.Places, { enums: {} });
 
   test("a field unknown to the sender has its default", () => {
     expect(places.decode(older)).toEqual({
@@ -121,7 +121,7 @@ describe("schemas that have changed", () => {
         { name: "b", visits: 0 },
       ],
     });
-    expect(capnpCodec(schema.NewerPlaces).decode(older).places[0]).toEqual({
+    expect(capnpCodec(schema.NewerPlaces, { enums: {} }).decode(older).places[0]).toEqual({
       name: "a",
       visits: 0,
       rating: 2.5,

@@ -27,7 +27,7 @@ export type { CapnpOptions, CapnpValue, GeneratedClass, GeneratedStruct };
  * newer schema names. A union with a member that only a newer schema has is refused.
  *
  * @throws {UsageError} if it is not such a class, a field is a capability or an AnyPointer, an
- *   option is out of range, or capnp-es is not installed.
+ *   option is out of range, the class needs {@link CapnpOptions.enums}, or capnp-es is not installed.
  */
 export function capnpCodec<S extends GeneratedStruct>(
   type: GeneratedClass<S>,

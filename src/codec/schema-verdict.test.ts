@@ -150,7 +150,9 @@ const struct = (...lines: string[]) =>
 
 describe("Cap'n Proto", () => {
   test("compares a struct whose pointers have defaults", () => {
-    expect(kindOf(capnpCodec(structs.Sign), capnpCodec(structs.NewerSign))).toBe("compatible");
+    expect(kindOf(capnpCodec(structs.Sign), capnpCodec(structs.NewerSign, { enums: {} }))).toBe(
+      "compatible",
+    );
   });
 
   test("finds swapped union members without a value", () => {

@@ -4,7 +4,7 @@ import { checkOptions } from "../../util/checks/options.ts";
 import { type BudgetOptions, valuesMaxOf } from "../../util/value-budget.ts";
 import type { Codec } from "../codec.ts";
 import { depthMaxOf } from "../data/depth.ts";
-import { nameEnums } from "./enums.ts";
+import { checkNoEnums, nameEnums } from "./enums.ts";
 import { inferLayout } from "./infer-layout.ts";
 import { depthMaxDefault, layoutCodec, layoutIn } from "./layout-codec.ts";
 import { depthMaxLimit } from "./value-reader.ts";
@@ -20,7 +20,8 @@ export interface CapnpOptions extends BudgetOptions {
   /**
    * The generated constants of each enum field, by its path: `{ mode: Mode, "steps.unit": Unit }`.
    * A path leads through groups, structs and lists.
-   * A generated class does not name its enums, so without this a renumbered value goes unnoticed.
+   * A generated class shows an enum only as `UInt16`, so a class with such a field needs this option.
+   * Pass `{}` if all of them are numbers.
    */
   readonly enums?: Readonly<Record<string, Readonly<Record<string, number>>>> | undefined;
 }
@@ -37,6 +38,7 @@ export function makeCapnpCodec(
   });
   const depthMax = depthMaxOf({ depthMax: options.depthMax ?? depthMaxDefault }, depthMaxLimit);
   const layout = typeof type === "string" ? layoutIn(type) : inferLayout(type);
-  nameEnums(layout, options.enums ?? {});
+  if (options.enums !== undefined) nameEnums(layout, options.enums);
+  else if (typeof type !== "string") checkNoEnums(layout);
   return layoutCodec(layout, depthMax, valuesMaxOf(options));
 }

@@ -33,8 +33,40 @@ export function enumFieldAt(
 ): Field | undefined {
   const field = fields.find((each) => each.name === name);
   if (field === undefined) return undefined;
+  const type = innermostOf(field);
+  if (rest.length > 0) return "layout" in type ? enumFieldAt(type.layout, rest) : undefined;
+  return mayBeEnum(type) ? field : undefined;
+}
+
+/** @throws {UsageError} if a field may be an enum, whose renumbered values would go unnoticed. */
+export function checkNoEnums(root: StructLayout): void {
+  const paths = enumPathsIn(root, new Set());
+  if (paths.length === 0) return;
+  throw new UsageError(
+    `capnpCodec cannot tell an enum from a UInt16 in ${paths.join(", ")} of ${root.name}; ` +
+      "name each enum in the option enums, as in { mode: Mode }, or pass enums: {} if there is none",
+    { details: { paths } },
+  );
+}
+
+/** @param seen A struct can contain itself. */
+function enumPathsIn(layout: StructLayout, seen: Set<StructLayout>): readonly string[] {
+  if (seen.has(layout)) return [];
+  seen.add(layout);
+  return layout.fields.flatMap((field) => {
+    const type = innermostOf(field);
+    if (!("layout" in type)) return mayBeEnum(type) ? field.name : [];
+    return enumPathsIn(type.layout, seen).map((path) => `${field.name}.${path}`);
+  });
+}
+
+/** The type of a field, or of the elements of its list. */
+function innermostOf(field: Field): FieldType | ElementType {
   let type: FieldType | ElementType = field.kind === "pointer" ? field.to : field;
   while (type.kind === "list") type = type.of;
-  if (rest.length > 0) return "layout" in type ? enumFieldAt(type.layout, rest) : undefined;
-  return type.kind === "number" && type.number.name === "UInt16" ? field : undefined;
+  return type;
+}
+
+function mayBeEnum(type: FieldType | ElementType): boolean {
+  return type.kind === "number" && type.number.name === "UInt16";
 }

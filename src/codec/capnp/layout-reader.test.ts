@@ -14,7 +14,7 @@ const samples = [
 test.each(samples)(
   "a codec made from the schema of another one understands it: %#",
   (type, value) => {
-    const codec = capnpCodec(type);
+    const codec = capnpCodec(type, { enums: {} });
     const other = capnpCodec(codec.schema.text);
     expect(other.schema.text).toBe(codec.schema.text);
     expect(other.decode(codec.encode(value))).toEqual(codec.decode(codec.encode(value)));
@@ -41,7 +41,7 @@ test("defaults of numbers are those of the schema", () => {
 });
 
 test("what is no definition is refused, and so is a default that it does not tell", () => {
-  const { text } = capnpCodec(structs.Specimen).schema;
+  const { text } = capnpCodec(structs.Specimen, { enums: {} }).schema;
   const broken = "struct A {  # 1 words, 1 pointers\n  b :C;  # pointer 0\n}";
   for (const each of ["", "x", text, broken]) expect(() => capnpCodec(each)).toThrow(UsageError);
 });

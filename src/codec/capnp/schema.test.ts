@@ -7,7 +7,7 @@ const namespace = new Namespace("dev.plexo.test");
 
 /** Of any of the structs; which one the type says does not matter here. */
 function neuronOf(type: unknown): Neuron<CapnpValue<structs.Tree>> {
-  return new Neuron("Thing", namespace, capnpCodec(type as typeof structs.Tree));
+  return new Neuron("Thing", namespace, capnpCodec(type as typeof structs.Tree, { enums: {} }));
 }
 
 test("a schema is shown in the usual form, with the positions of its fields", () => {
@@ -20,7 +20,7 @@ test("a schema is shown in the usual form, with the positions of its fields", ()
   }
 }`,
   });
-  const { text } = capnpCodec(structs.Specimen).schema ?? {};
+  const { text } = capnpCodec(structs.Specimen, { enums: {} }).schema ?? {};
   expect(text).toContain("  int16 :Int16 = -300;  # from bit 16\n");
   expect(text).toContain("  isOn :Bool = true;  # bit 1\n");
   expect(text).toContain("  greeting :Text;  # pointer 1, with a default\n");

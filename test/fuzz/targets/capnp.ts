@@ -4,7 +4,7 @@ import { codecTarget } from "../codec-target.ts";
 import { asciiTokens, type FuzzTarget, hexTokens } from "../target.ts";
 
 /** A struct with a field of each kind. */
-export const capnp: FuzzTarget = codecTarget(capnpCodec(Specimen), [
+export const capnp: FuzzTarget = codecTarget(capnpCodec(Specimen, { enums: {} }), [
   ...asciiTokens("a\0", "\0"),
   // Pointers: null, to structs of 1 to 10 words, and to lists of bits, bytes, words and pointers.
   ...hexTokens("0000000000000000", "0000000001000200", "fcffffff00000000", "000000000a001400"),

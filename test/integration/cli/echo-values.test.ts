@@ -79,7 +79,7 @@ test.each([
     ),
   ]),
   [
-    capnpCodec(Place),
+    capnpCodec(Place, { enums: {} }),
     { name: "hall", at: { x: 1, y: -2 }, visits: 3 },
     expect.stringContaining('"value":{"name":"hall","at":{"x":1,"y":-2},"visits":3}'),
   ],

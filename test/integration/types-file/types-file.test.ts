@@ -105,7 +105,10 @@ const peers = {
   Prices: [jsonCodec(z.record(z.string(), z.number())), { Pils: 3.5 }],
   Specimen: [avroCodec(specimenSchema, { int64: "bigint" }), specimen],
   Message: [protobufCodec(SpecimenSchema), everything],
-  Place: [capnpCodec(structs.Place), { name: "here", at: { x: 1, y: -2 }, visits: 3 }],
+  Place: [
+    capnpCodec(structs.Place, { enums: {} }),
+    { name: "here", at: { x: 1, y: -2 }, visits: 3 },
+  ],
   Choice: [capnpCodec(structs.AnyOrder), { cents: 2n ** 60n }],
   Mixed: [
     avroCodec([

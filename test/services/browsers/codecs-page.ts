@@ -31,7 +31,7 @@ export const samples: Readonly<Record<string, readonly [codec: Codec<unknown>, v
   cbor: [cborCodec(), binary],
   pickle: [pickleCodec(), { ...binary, set: new Set([1]), map: new Map([[1, "a"]]) }],
   protobuf: [protobuf, protobufValue],
-  capnp: [capnpCodec(Specimen), capnpValue],
+  capnp: [capnpCodec(Specimen, { enums: {} }), capnpValue],
   encrypted: [encryptedCodec(jsonCodec(), [key]), plain],
   gzip: [compressedCodec(jsonCodec(), "gzip"), Array.from({ length: 9_000 }, (_, at) => at ** 2)],
 };

@@ -86,7 +86,7 @@ describe("Protocol Buffers", () => {
 
 describe("Cap'n Proto", () => {
   test.each(written.capnp)("of $made_by is read", ({ hex }) => {
-    expect(capnpCodec(Specimen).decode(bytesFrom(hex))).toMatchObject({
+    expect(capnpCodec(Specimen, { enums: {} }).decode(bytesFrom(hex))).toMatchObject({
       text: name,
       int64: BigInt(endOfYearMs),
       uint64: BigInt(nowMs),

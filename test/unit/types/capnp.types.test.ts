@@ -18,7 +18,7 @@ describe("capnpCodec", () => {
     const neuron = new Neuron(
       "PodpingHiveTransaction",
       new Namespace("dev.plexo.test"),
-      capnpCodec(PodpingHiveTransaction),
+      capnpCodec(PodpingHiveTransaction, { enums: {} }),
     );
     expectTypeOf(neuron).toEqualTypeOf<Neuron<CapnpValue<PodpingHiveTransaction>>>();
     type Transaction = CapnpValue<PodpingHiveTransaction>;
@@ -34,7 +34,7 @@ describe("capnpCodec", () => {
   });
 
   test("a struct in another may be absent, a group, a list, text and data may not", () => {
-    const codec = capnpCodec(PodpingWriteError);
+    const codec = capnpCodec(PodpingWriteError, { enums: {} });
     expectTypeOf<CapnpValue<PodpingWriteError>["podpingWrite"]>().toEqualTypeOf<
       CapnpValue<PodpingWrite> | undefined
     >();
@@ -67,7 +67,7 @@ describe("capnpCodec", () => {
   });
 
   test("takes only a generated class", () => {
-    expectTypeOf(capnpCodec(PodpingWriteError)).toHaveProperty("encode");
+    expectTypeOf(capnpCodec(PodpingWriteError, { enums: {} })).toHaveProperty("encode");
     class Other {}
     // @ts-expect-error: capnp-es has not generated it
     void (() => capnpCodec(Other));

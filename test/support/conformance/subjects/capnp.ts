@@ -41,7 +41,7 @@ function listFrom<T>(random: () => number, element: () => T): T[] {
 }
 
 export const transactionSubject: CodecSubject<Transaction> = {
-  codec: capnpCodec(podping.PodpingHiveTransaction),
+  codec: capnpCodec(podping.PodpingHiveTransaction, { enums: {} }),
   samples: [transaction, empty, { ...empty, hiveTxId: "x".repeat(70_000) }],
   generate: (random) => ({
     podpings: listFrom(random, () => ({
@@ -97,7 +97,7 @@ export const transactionSubject: CodecSubject<Transaction> = {
 };
 
 export const specimenSubject: CodecSubject<CapnpValue<Specimen>> = {
-  codec: capnpCodec(Specimen),
+  codec: capnpCodec(Specimen, { enums: {} }),
   samples: [{ ...defaults, none: true }, everything],
   generate: (random) => ({
     ...defaults,
