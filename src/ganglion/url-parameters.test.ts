@@ -1,18 +1,9 @@
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { withMqttUrl } from "../brokers/mqtt/url.ts";
 import { readNatsUrl } from "../brokers/nats/url.ts";
 import { openGanglion } from "../plexus/open-ganglion.ts";
 import { readPairUrl } from "./pair/url.ts";
 import { readPubSubUrl } from "./pubsub/url.ts";
-
-function collectWarnings(): string[] {
-  const warnings: string[] = [];
-  const spy = vi.spyOn(process, "emitWarning").mockImplementation((text) => {
-    warnings.push(String(text));
-  });
-  onTestFinished(() => spy.mockRestore());
-  return warnings;
-}
 
 const requiresTls = (query: string) => readNatsUrl(`nats://h?${query}`).options.tls !== undefined;
 const discoverOf = (query: string) => withMqttUrl(`mqtt://h?${query}`, {}).discover;
@@ -25,44 +16,27 @@ describe("flags", () => {
     ["waitForServer", (query: string) => readNatsUrl(`nats://h?${query}`).options.waitForServer],
     ["waitForServer", (query: string) => withMqttUrl(`mqtt://h?${query}`, {}).waitForServer],
   ])("%s is on without a value or with true, and off with false", (name, read) => {
-    const warnings = collectWarnings();
     const values = ["", "=", "=true", "=false"].map((rest) => read(name + rest));
     expect(values).toEqual([true, true, true, false]);
-    expect(warnings).toEqual([]);
   });
 
-  test.each(["no", "off", "False", "yes"])("tls=%s requires TLS, with a warning", (word) => {
-    const warnings = collectWarnings();
-    expect(requiresTls(`tls=${word}`)).toBe(true);
-    expect(warnings).toEqual([
-      "the URL parameter tls is neither true nor false, so TLS is required; write tls without a value, or tls=false",
-    ]);
+  test.each(["no", "off", "False", "yes"])("tls=%s is refused", (word) => {
+    expect(() => requiresTls(`tls=${word}`)).toThrow("write it without a value, or true or false");
   });
 
-  test.each(["no", "off", "False", "0", "yes"])(
-    "discover=%s is a prefix, with a warning",
-    (word) => {
-      const warnings = collectWarnings();
-      expect(discoverOf(`discover=${word}`)).toBe(word);
-      expect(warnings).toEqual([
-        expect.stringContaining("discovery is on, with that word as its prefix"),
-      ]);
-    },
-  );
+  test.each(["no", "off", "False", "0", "yes"])("discover=%s is refused", (word) => {
+    expect(() => discoverOf(`discover=${word}`)).toThrow(
+      "write it without a value, or true or false",
+    );
+  });
 
-  test("tls=0, tls=1 and an ordinary prefix cause no warning", () => {
-    const warnings = collectWarnings();
+  test("tls takes 0 and 1, and discover a prefix", () => {
     expect([requiresTls("tls=0"), requiresTls("tls=1")]).toEqual([false, true]);
     expect(discoverOf("discover=north")).toBe("north");
-    expect(warnings).toEqual([]);
   });
 
-  test("a warning shows no part of the URL", () => {
-    const warnings = collectWarnings();
-    readNatsUrl("nats://SECRET?credentials=SECRET&tls=no;token=SECRET");
-    withMqttUrl("mqtt://SECRET?user=SECRET&discover=no", {});
-    expect(warnings).toHaveLength(2);
-    expect(warnings.join()).not.toMatch(/SECRET/i);
+  test("the refusal of a flag does not quote a secret that follows it", () => {
+    expect(() => requiresTls("tls=no;token=SECRET")).toThrow(/^(?!.*SECRET).*true or false/s);
   });
 });
 

@@ -69,18 +69,6 @@ export function flagIn(text: string | null): boolean | undefined {
   return text === "false" ? false : undefined;
 }
 
-/**
- * Warns about a flag that accepts other words too, and has one that may not mean what the user
- * intended. The warning contains no part of the URL, where even this word may include a secret.
- */
-export function warnOfWord(name: string, effect: string): void {
-  process.emitWarning(
-    `the URL parameter ${name} is neither true nor false, so ${effect}; ` +
-      `write ${name} without a value, or ${name}=false`,
-    "PlexoWarning",
-  );
-}
-
 /** The parameters of every transport. */
 export const commonParameters: { segment: Reader<string>; echoGuardMs: Reader<number> } = {
   segment: (text, _name, refuse) => text || refuse("its segment has no name"),

@@ -207,6 +207,7 @@ export function schemeOf(url: string): string {
 
 /** A user and a password before the host. After a colon without a port, the password may contain anything. */
 const loginPattern = /:\/\/(?:[^/?#[]*:(?!\d*[,/?#]).*|[^/?#]*)@/s;
+const secretParameter = /([?&;](?:pass|password|pwd|secret|\w*token)=)[^&]*/gi;
 
 export function hasLogin(url: string): boolean {
   return loginPattern.test(url);
@@ -217,9 +218,12 @@ export function urlError(given: string, why: string, cause?: unknown): UsageErro
   const url = given
     .replace(loginPattern, "://***@")
     .replaceAll(/:\/\/[^/?#]*@/g, "://***@")
-    .replaceAll(/([?&](?:pass|password|pwd|secret|\w*token)=)[^&]*/gi, "$1***");
+    .replaceAll(secretParameter, "$1***");
+  // The reason can quote a value that has swallowed the next parameter, as in `tls=no;token=…`.
+  const secrets = [...given.matchAll(secretParameter)];
+  const reason = secrets.reduce((text, [whole, name]) => text.replaceAll(whole, `${name}***`), why);
   const options = cause === undefined ? {} : { cause };
-  return new UsageError(`"${url}" is not the URL of a ganglion: ${why}`, {
+  return new UsageError(`"${url}" is not the URL of a ganglion: ${reason}`, {
     ...options,
     details: { url },
   });

@@ -15,10 +15,8 @@ import {
   asNumber,
   asText,
   commonParameters,
-  flagIn,
   type Reader,
   readParameters,
-  warnOfWord,
   withoutUndefined,
 } from "../../ganglion/url-parameters.ts";
 import { checkOptions } from "../../util/checks/options.ts";
@@ -59,12 +57,8 @@ const asGeneration: Reader<1 | 2> = (text, name, refuse) => {
 };
 
 /** A flag, or else the discovery prefix. */
-const asDiscover: Reader<boolean | string> = (text, name) => {
-  const flag = flagIn(text);
-  if (flag === undefined && /^(?:true|false|yes|no|on|off|0|1)$/i.test(text))
-    warnOfWord(name, "discovery is on, with that word as its prefix");
-  return flag ?? text;
-};
+const asDiscover: Reader<boolean | string> = (text, name, refuse) =>
+  /^(?:true|false|yes|no|on|off|0|1)?$/i.test(text) ? asFlag(text, name, refuse) : text;
 
 const parameters = {
   prefix: asText,

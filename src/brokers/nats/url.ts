@@ -7,10 +7,8 @@ import {
   asNumber,
   asText,
   commonParameters,
-  flagIn,
   type Reader,
   readParameters,
-  warnOfWord,
   withoutUndefined,
 } from "../../ganglion/url-parameters.ts";
 import { checkOptions } from "../../util/checks/options.ts";
@@ -59,13 +57,8 @@ async function checkPasswordFile(path: string): Promise<void> {
   await readSecretFile(path, "password");
 }
 
-/** Only `false` and `0` turn it off, so that a mistake never weakens a connection. */
-const asTls: Reader<boolean> = (text, name) => {
-  if (text === "0" || text === "1") return text === "1";
-  const flag = flagIn(text);
-  if (flag === undefined) warnOfWord(name, "TLS is required");
-  return flag ?? true;
-};
+const asTls: Reader<boolean> = (text, name, refuse) =>
+  text === "0" || text === "1" ? text === "1" : asFlag(text, name, refuse);
 
 const parameters = {
   prefix: asText,
