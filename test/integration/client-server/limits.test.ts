@@ -25,6 +25,20 @@ test.each([
   expect(await wire.closed).toBe(code);
 });
 
+test("parts count with their frames, which they keep in memory", async () => {
+  const { connect } = await startServer({ messageBytesMax: 100 });
+  const wire = await connect();
+  const type = wire.declare(Note);
+  const sendPart = () => wire.socket.send(`{"op":"part"}\t1${"\n".repeat(600_000)}`);
+  for (let round = 0; round < 3; round++) {
+    sendPart();
+    expect(await wire.publish(type, "2")).toMatchObject({ op: "ack" });
+  }
+  sendPart();
+  sendPart();
+  expect(await wire.closed).toBe(4400);
+});
+
 test("a bad change gets a code and its field, and the connection stays usable", async () => {
   const { connect } = await startServer({ messageBytesMax: 500, ignored: [Note.name] });
   const wire = await connect();
