@@ -70,6 +70,20 @@ describe.each(versionsFrom("0.3"))("a recording of %s", (version) => {
   });
 });
 
+/** Starts a server on a log, and resumes the session of the client that wrote to it. */
+async function serveLog(log: string) {
+  const served = await startServe(["pair://127.0.0.1:0?bind", "--log", log, "--max-size", "1GB"]);
+  const { entries = [] } = await served.json(`/state/${topic}`);
+  const wire = await Wire.connect(served.socketUrl, { token: served.token, name: "dial", session });
+  const { seq } = await wire.line({ op: "welcome" });
+  wire.seq = seq;
+  const publish = (value: object) =>
+    wire.publish(wire.declare(Temperature, { keep: "tank" }), value);
+  return { entries, seq, publish, stop: served.stop };
+}
+
+const staleEntriesOf = (values: object[]) => values.map((value) => ({ value, isStale: true }));
+
 describe.each(versionsFrom("0.4"))("a log of %s", (version) => {
   const hasClient = versionsFrom("0.6").includes(version);
   // Without a file of last values, a server restores only what the log marks as its own values.
@@ -82,24 +96,23 @@ describe.each(versionsFrom("0.4"))("a log of %s", (version) => {
     expect(readings).toEqual(expectedIn(version, "log", values));
   });
 
-  test("is continued by a server, which restores its last values and sessions", async () => {
-    const folder = copyOfStored(version, "log");
-    const log = join(folder, "log.mcap");
-    const served = await startServe(["pair://127.0.0.1:0?bind", "--log", log, "--max-size", "1GB"]);
+  test("is continued by a server, which restores its last values and sessions, also a second time", async () => {
+    const log = join(copyOfStored(version, "log"), "log.mcap");
+    const logged = [...sensorRows, ...(hasClient ? ["probe C 14"] : [])];
+    const added = { tank: "D", degrees: 15 };
+    const seq = hasClient ? 1 : 0;
 
-    const { entries = [] } = await served.json(`/state/${topic}`);
-    expect(entries).toMatchObject(restored.map((value) => ({ value, isStale: true })));
+    const first = await serveLog(log);
+    expect(first).toMatchObject({ entries: staleEntriesOf(restored), seq });
+    await first.publish(added);
+    await expect.poll(() => exportOf(log), { interval: 500 }).toEqual([...logged, "dial D 15"]);
+    await first.stop();
 
-    const wire = await Wire.connect(served.socketUrl, {
-      token: served.token,
-      name: "dial",
-      session,
-    });
-    const { seq } = await wire.line({ op: "welcome" });
-    expect(seq).toBe(hasClient ? 1 : 0);
-    wire.seq = seq;
-    await wire.publish(wire.declare(Temperature, { keep: "tank" }), { tank: "D", degrees: 15 });
-    const logged = [...sensorRows, ...(hasClient ? ["probe C 14"] : []), "dial D 15"];
-    await expect.poll(() => exportOf(log), { interval: 500 }).toEqual(logged);
+    const second = await serveLog(log);
+    expect(second).toMatchObject({ entries: staleEntriesOf([...restored, added]), seq: seq + 1 });
+    await second.publish({ tank: "E", degrees: 16 });
+    await expect
+      .poll(() => exportOf(log), { interval: 500 })
+      .toEqual([...logged, "dial D 15", "dial #2 E 16"]);
   });
 });

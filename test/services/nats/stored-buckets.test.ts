@@ -12,11 +12,15 @@ async function restoreSite(version: string): Promise<string> {
 }
 
 test.each(["0.3", "0.4", "0.5"])(
-  "a bucket of %s has the value of a program, but not the withdrawn one",
+  "a bucket of %s has the value of a program, but not the withdrawn one, also a second time",
   async (version) => {
-    const { plexus, incidents } = await startProgram(await restoreSite(version));
-    await expectAll([plexus.state(Target)], { own: restored(7) });
-    expect(incidents).toEqual([]);
+    const url = await restoreSite(version);
+    for (const start of ["first", "second"]) {
+      const { plexus, incidents } = await startProgram(url);
+      await expectAll([plexus.state(Target)], { own: restored(7) });
+      expect(incidents, `at the ${start} start`).toEqual([]);
+      await plexus.close();
+    }
   },
 );
 
@@ -43,9 +47,10 @@ describe.each(versionsFrom("0.6"))("a bucket of %s", (version) => {
     await expectAll(states, { ...ofProgram, changed: 22, deleted: 23 });
   });
 
-  test("opens with the store of its server", async () => {
+  test("opens with the store of its server, also a second time", async () => {
     const url = await restoreSite(version);
-    const writer = await startReplica(url, { store: copyOfStored(version, "bucket-store") });
+    const store = copyOfStored(version, "bucket-store");
+    const writer = await startReplica(url, { store });
     const other = await startReplica(url);
     const states = [writer.page.state(Target), other.page.state(Target)];
     // A marker of 0.6 does not say that it withdraws only an override, so it deletes the setting.
@@ -54,5 +59,10 @@ describe.each(versionsFrom("0.6"))("a bucket of %s", (version) => {
     await other.set("changed", 22);
     await other.remove("set");
     await expectAll(states, { ...unchanged, changed: 22 });
+    await Promise.all([writer.plexus.close(), other.plexus.close()]);
+
+    const again = await startReplica(url, { store });
+    await expectAll([again.page.state(Target)], { ...unchanged, changed: 22 });
+    expect(again.incidents).toEqual([]);
   });
 });

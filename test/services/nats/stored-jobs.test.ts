@@ -57,7 +57,7 @@ describe.each([
   const billing = { service: "billing", attemptsMax: 2 };
   const inherited = ["retried, attempt 2", "waiting, attempt 1"];
 
-  test("each service continues where it was, with the same consumers", async () => {
+  test("each service continues where it was, with the same consumers, also a second time", async () => {
     const shop = await openShop(version, dump, prefix);
     const identities = async () =>
       (await shop.consumers()).map(({ name, created }) => `${name} ${created}`).toSorted();
@@ -70,6 +70,13 @@ describe.each([
 
     expect(worker.runs.toSorted()).toEqual(["new, attempt 1", ...inherited]);
     expect(mail.runs).toEqual(["new, attempt 1"]);
+
+    await worker.plexus.close();
+    await shop.store(Refund, "later");
+    const again = await shop.startWorker(billing, [Order, Refund]);
+    await shop.untilIdle();
+    await expect.poll(() => again.runs).toEqual(["later, attempt 1"]);
+
     expect(await identities()).toEqual(before);
     const limits = (await shop.consumers()).map(({ config }) => config.max_ack_pending);
     expect(limits).toEqual([100_000, 100_000, 100_000]);
