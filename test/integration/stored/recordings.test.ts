@@ -79,7 +79,7 @@ async function serveLog(log: string) {
   wire.seq = seq;
   const publish = (value: object) =>
     wire.publish(wire.declare(Temperature, { keep: "tank" }), value);
-  return { entries, seq, publish, stop: served.stop };
+  return { entries, seq, publish, stop: () => served.stop() };
 }
 
 const staleEntriesOf = (values: object[]) => values.map((value) => ({ value, isStale: true }));
