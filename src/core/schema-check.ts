@@ -20,7 +20,7 @@ const fetchRemedy: string =
   "; to fetch it, the subscriber needs a plexus, the sender must be running, " +
   "and a broker must allow both the subjects of $plexo.Network.json";
 
-/** Finds and compares schemas. Its code loads on demand. */
+/** Finds and compares schemas. */
 export interface SchemaJudge {
   /**
    * Passes the events of one search to the check, and the verdict whenever the schema arrives.
@@ -39,7 +39,7 @@ export interface FirstMessage {
 export interface SchemaCheckOwner {
   readonly topic: string;
   /** Undefined without a plexus. */
-  loadJudge(): Promise<SchemaJudge> | undefined;
+  obtainJudge(): SchemaJudge | undefined;
   report(incident: OtherIncident): void;
 }
 
@@ -126,10 +126,12 @@ export class SchemaCheck {
 
   #search(first: FirstMessage): void {
     this.#searchAgain = () => {};
-    const loading = this.#owner.loadJudge();
-    this.handle(loading === undefined ? "given-up" : "message");
-    loading
-      ?.then(async (judge) => {
+    const judge = this.#owner.obtainJudge();
+    this.handle(judge === undefined ? "given-up" : "message");
+    if (judge === undefined) return;
+    // Deferred, because a search subscribes and sends, and a message or a snapshot is being delivered.
+    Promise.resolve()
+      .then(async () => {
         this.#searchAgain = await judge.judge(this, first);
       })
       .catch((cause: unknown) => this.handle(cause instanceof ClosedError ? "close" : "given-up"));

@@ -1,7 +1,6 @@
 /**
  * Connects the control router to the features that any peer may use at any time: kept values, the
- * network description, the schemas of others, histories and the forwarding of call frames. They are
- * loaded on demand, as one chunk.
+ * network description, the schemas of others, histories and the forwarding of call frames.
  */
 
 import type { Ganglion } from "../core/ganglion.ts";
@@ -20,8 +19,6 @@ import { AnnounceScheduler } from "./network/announce-scheduler.ts";
 import { type NodeSources, nodeInfoOf } from "./network/node-info.ts";
 import { Judge } from "./schemas/judge.ts";
 import { SchemaTable } from "./schemas/schema-table.ts";
-
-export { sendCloseNotices } from "./control/close-notice.ts";
 
 export class ControlServices {
   readonly router: ControlRouter;
@@ -67,7 +64,10 @@ export class ControlServices {
     return this.router.hasSubscribers(networkTopic);
   }
 
-  /** Passes a call frame to the call router, and any other message to the control router. */
+  /**
+   * Passes a call frame to the call router, and any other message to the control router.
+   * @param from Undefined for the parent plexus.
+   */
   receive(
     message: Uint8Array,
     from: Ganglion | undefined,

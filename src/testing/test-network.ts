@@ -60,11 +60,7 @@ export class TestNetwork implements AsyncDisposable {
     const plexus = new TestPlexus(completed, this.#keys);
     this.#hub.infuse(plexus);
     this.#members.push(plexus);
-    await withLooseBrake(async () => {
-      // An import takes real time, which a test with fake timers could not wait for.
-      await Promise.all([this.#hub.preload(), plexus.preload()]);
-      await nextTask();
-    });
+    await withLooseBrake(nextTask);
     return plexus;
   }
 
@@ -143,10 +139,6 @@ class TestPlexus extends Plexus {
   /** The network stands in for a stream, so that `confirm` and `idempotencyKey` are accepted. */
   protected override reachesStream(): boolean {
     return true;
-  }
-
-  override preload(): Promise<void> {
-    return super.preload();
   }
 
   /** Lets a handler that another program has just registered announce itself first. */

@@ -14,7 +14,7 @@ useSimulatedHost();
 /** Counts the messages with descriptions that reach a plexus. */
 async function countPushes(plexus: Plexus): Promise<{ count: number }> {
   const pushes = { count: 0 };
-  (await plexus.internals.control.load()).router.register({
+  plexus.internals.control.obtain().router.register({
     messageReceived: ({ kind, topic }) => {
       if (kind === "told" && topic === "$plexo.Network.json") pushes.count += 1;
     },

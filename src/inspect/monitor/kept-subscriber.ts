@@ -5,7 +5,7 @@
  */
 import { Impulse } from "../../core/impulse.ts";
 import type { Neuron } from "../../core/neuron.ts";
-import type { Control } from "../../plexus/internals.ts";
+import type { ControlServices } from "../../plexus/control-services.ts";
 import { SubscribingPlexus } from "../../plexus/subscribing-plexus.ts";
 import type { Heartbeat, Snapshot } from "../../protocol/kept/control-messages.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
@@ -29,17 +29,15 @@ export function reportedValueOf(payload?: Uint8Array, reusable?: ReportedValue):
 }
 
 export class KeptSubscriber extends SubscribingPlexus {
-  readonly #control: Control = this.internals.control;
+  readonly #control: ControlServices = this.internals.control.obtain();
 
   /** @param controlReceived Called with each heartbeat, and each part of a snapshot. */
   constructor(controlReceived: (message: Heartbeat | Snapshot) => void) {
     super("monitor");
-    void this.#control.whenLoaded(({ router }) => {
-      router.register({
-        messageReceived: (message) => {
-          if (message.kind === "beat" || message.kind === "told") controlReceived(message);
-        },
-      });
+    this.#control.router.register({
+      messageReceived: (message) => {
+        if (message.kind === "beat" || message.kind === "told") controlReceived(message);
+      },
     });
   }
 
@@ -50,20 +48,20 @@ export class KeptSubscriber extends SubscribingPlexus {
 
   /** The monitored plexus has another transport, whose server may have stored values. */
   transportAdded(): void {
-    void this.#control.whenLoaded(({ router }) => router.peersChanged());
+    this.#control.router.peersChanged();
   }
 
   hasSnapshotOf(topic: string, sender: string): boolean {
-    return this.#control.services?.router.syncOf(topic)?.hasSnapshotOf(sender) === true;
+    return this.#control.router.syncOf(topic)?.hasSnapshotOf(sender) === true;
   }
 
   /** Passes a message to the state of its topic, with `value` in place of its payload. */
   record(neuron: Neuron<Uint8Array>, impulse: Impulse, value: ReportedValue): void {
-    const kept = this.#control.services?.kept;
+    const { kept } = this.#control;
     const { label, key, isReplayed, isBacklog } = impulse;
     // The replica would replace a missing key, decode a local value, and hold on to a stream's history.
     const isUsable = key !== undefined && !impulse.holdsSentValue && !isReplayed && !isBacklog;
-    if (isUsable && kept?.takeMessage(value, impulse) === true) return;
+    if (isUsable && kept.takeMessage(value, impulse)) return;
     const { version, sentAtMs, staleAfterMs, delivery, missedAtMs } = impulse;
     const metadata = {
       key: key ?? "",
@@ -75,10 +73,6 @@ export class KeptSubscriber extends SubscribingPlexus {
       isBacklog,
       missedAtMs,
     };
-    const copy = Impulse.ofBytes(neuron, value, undefined, label, metadata);
-    if (kept?.takeMessage(value, copy) === true) return;
-    // The state buffers it while its code is loading.
-    copy.claim();
-    void super.transduce(copy);
+    kept.takeMessage(value, Impulse.ofBytes(neuron, value, undefined, label, metadata));
   }
 }

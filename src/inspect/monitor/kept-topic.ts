@@ -163,7 +163,7 @@ export class KeptTopic {
 
   /** Compares the keys whose messages the state has ignored. Call it regularly. */
   settle(): void {
-    if (this.#unsettled.size === 0 || this.#source.isPending === true) return;
+    if (this.#unsettled.size === 0) return;
     const keys = this.#unsettled;
     this.#unsettled = new Set();
     for (const key of keys) this.#compare(key);

@@ -2,7 +2,7 @@
 
 import type { SchemaText } from "../../codec/schema.ts";
 import { systemClock } from "../../io/clock.ts";
-import type { Control } from "../../plexus/internals.ts";
+import type { ControlFacade } from "../../plexus/control-facade.ts";
 import { schemaWaitMs } from "../../plexus/schemas/schema-table.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
@@ -16,7 +16,7 @@ import type { TopicRecord, TopicTable } from "./topic-table.ts";
 interface MessageSchemasOwner {
   /** That of the monitor's plexus. */
   readonly id: string;
-  readonly control: Control;
+  readonly control: ControlFacade;
   readonly queue: EventQueue;
   readonly topics: TopicTable;
   readonly onlyMessages: boolean;
@@ -105,13 +105,7 @@ export class MessageSchemas {
     if (programs() === undefined) return undefined;
     if (schemaId === undefined)
       return this.#awaitDescription({ topic, sender }, topics.obtain(topic));
-    if (control.services !== undefined)
-      return control.services.schemas.find(topic, schemaId, found, sender);
-    // The plexus reports a failure to load.
-    return control.load().then(
-      ({ schemas }) => schemas.find(topic, schemaId, found, sender),
-      () => {},
-    );
+    return control.obtain().schemas.find(topic, schemaId, found, sender);
   }
 
   #awaitDescription(source: Source, { needsSchema, mayHaveSchema }: TopicRecord): Wait {

@@ -249,9 +249,7 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
   setCounting(isCounting: boolean): void {
     if (this.#isClosed || isCounting === this.#isCounting) return;
     this.#isCounting = isCounting;
-    const { control } = this.#plexus.internals;
-    if (control.services !== undefined) setCounterDemand(control.services, this, isCounting);
-    else void control.whenLoaded((services) => setCounterDemand(services, this, this.#isCounting));
+    setCounterDemand(this.#plexus.internals.control.obtain(), this, isCounting);
   }
 
   /**

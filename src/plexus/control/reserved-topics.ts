@@ -1,6 +1,6 @@
 /**
  * The topics that plexo itself uses, and how their control messages are treated. The table does not
- * depend on which features are loaded: a bridge filters offers without loading the request code.
+ * depend on which features have started: a bridge filters offers without a request service.
  */
 import { networkTopic } from "../../protocol/kept/network-topic.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";

@@ -66,8 +66,8 @@ export async function* fetchHistory(
   checkRange("from", from, 0, sequenceMax);
   checkRange("to", to, from, sequenceMax);
   const { host, control } = plexus.internals;
-  const { history } = await control.load();
   host.checkOpen();
+  const { history } = control.obtain();
   const session = new HistorySession(history, { from: host.origin.text, to: sender, topic });
   try {
     yield* batchesOf(session, from, to + 1, signal);

@@ -11,9 +11,7 @@ import type { HistoryRouter } from "./history-router.ts";
 /** What a history needs from its sender. */
 export interface HistoryOwner {
   readonly host: PlexusHost;
-  readonly control: {
-    whenLoaded(use: (services: { readonly history: HistoryRouter }) => void): unknown;
-  };
+  readonly control: { obtain(): { readonly history: HistoryRouter } };
 }
 
 /** Gives a topic a history. Of several neurons, the one with the longest history counts. */
@@ -71,8 +69,7 @@ class TopicHistory implements SenderHistory {
     const { bytes: payload } = impulse;
     const message = { sequence, heldAtMs, queuedMs, sentAtMs, schemaId, key, payload };
     if (this.buffer.add(message)) this.#reportLimit();
-    if (isFirst)
-      void this.#plexus.control.whenLoaded(({ history }) => history.serve(impulse.topic));
+    if (isFirst) this.#plexus.control.obtain().history.serve(impulse.topic);
   }
 
   /** A sensor that waited for a full queue in an outage would take no readings for its history. */

@@ -54,7 +54,7 @@ export class KeptReactant<T = unknown> {
   readonly receptor: Receptor;
   readonly #neuron: Neuron<T>;
   readonly #filter: HandlerFilter<Value>;
-  /** Undefined while the code for states is loading. */
+  /** Set by `follow`. */
   #source: ReactantSource | undefined;
   /** It has only keys of the state, which limits its size. */
   readonly #pending = new Map<string, PendingKey>();

@@ -162,7 +162,7 @@ test("a plexus may close right after a reactant wants what is kept", async () =>
   expect(unhandled).toEqual([]);
 });
 
-test.each([false, true])("a state has what comes while its code is loaded (%j)", async (reacts) => {
+test.each([false, true])("a state has what comes before it is ready (%j)", async (reacts) => {
   const hall = new Plexus();
   if (reacts) hall.react(Door, () => {}, { kept: true });
   const state = hall.state(Door);
@@ -176,7 +176,7 @@ test.each([false, true])("a state has what comes while its code is loaded (%j)",
   await hall.close();
 });
 
-test("what is withdrawn while the code is loaded is not in the state", async () => {
+test("what is withdrawn before ready is not in the state", async () => {
   const hall = await plexusWith(0);
   const state = hall.state(Door);
   await hall.transmit(Door, { name: "front" });

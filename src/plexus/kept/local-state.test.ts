@@ -11,7 +11,7 @@ const front = { name: "front", isOpen: true };
 
 test("after await transmit, each new state has the value and has reported it once", async () => {
   const hall = openPlexus();
-  // The first state loads the code; the second finds it loaded.
+  // The first state creates the replica, and the second shares it.
   for (const name of ["front", "back"]) {
     const doors = hall.state(Door);
     const changes = [];

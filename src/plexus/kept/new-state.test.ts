@@ -46,7 +46,7 @@ test("a new state has the values that its plexus holds, by its own time limit", 
   expect(backend.state(Policy).size).toBe(0);
 });
 
-test("the listeners of a new state get each value once, and not during the call", async () => {
+test("the listeners of a new state get each value once, and a subscriber at once", async () => {
   const { backend } = await start();
   const seen: string[] = [];
   const listened = backend.state(Policy);
@@ -54,7 +54,7 @@ test("the listeners of a new state get each value once, and not during the call"
   seen.push(...listened.keys());
   const sizes: number[] = [];
   backend.state(Policy).subscribe(({ entries }) => sizes.push(entries.length));
-  expect([seen, sizes]).toEqual([[], [0]]);
+  expect([seen, sizes]).toEqual([[], [1]]);
   // React reads a store before it subscribes, and the values must not vanish in between.
   const shown = backend.state(Policy);
   const first = shown.getSnapshot();
@@ -62,6 +62,61 @@ test("the listeners of a new state get each value once, and not during the call"
   expect(shown.getSnapshot()).toBe(first);
   await listened.ready;
   expect([seen, first.entry("oslo")?.value]).toEqual([["oslo"], oslo]);
+});
+
+test("a reader that listens and then lists gets each key of its own plexus once", async () => {
+  const { office } = await start();
+  const seen: string[] = [];
+  const policies = office.state(Policy);
+  policies.on("change", ({ key }) => seen.push(key));
+  seen.push(...policies.keys());
+  // A program that sets a default must see that there is a value.
+  const reads = [policies.size, policies.fresh("oslo"), policies.getSnapshot().fresh("oslo")];
+  expect(reads).toEqual([1, oslo, oslo]);
+  await policies.ready;
+  expect([seen, [...policies.keys()]]).toEqual([["oslo"], ["oslo"]]);
+});
+
+test("a new state keeps listing the keys that it has listed", async () => {
+  const { backend } = await start();
+  const policies = backend.state(Policy);
+  const before = [...policies.keys()];
+  policies.on("change", () => {});
+  expect([before, [...policies.keys()]]).toEqual([["oslo"], ["oslo"]]);
+});
+
+test("a state that a listener creates reports each value once, and only to its listeners", async () => {
+  const { office, backend, policies } = await start();
+  const [seen, seenByFirst]: [string[], string[]] = [[], []];
+  const created = new Promise<typeof policies>((resolve) => {
+    policies.on("change", ({ key }) => {
+      if (seenByFirst.push(key) > 1) return;
+      const inner = backend.state(Policy);
+      inner.on("change", (change) => seen.push(change.key));
+      resolve(inner);
+    });
+  });
+  await Promise.all(["rome", "bern"].map((site) => office.transmit(Policy, { site, hours: 1 })));
+  const inner = await created;
+  await inner.ready;
+  const all = ["bern", "oslo", "rome"];
+  expect([seen.sort(), [...inner.keys()].sort(), seenByFirst]).toEqual([
+    all,
+    all,
+    ["rome", "bern"],
+  ]);
+});
+
+test("a program that awaits `ready` keeps its process alive until then", async () => {
+  const { office } = await start();
+  const countTimers = () =>
+    process.getActiveResourcesInfo().filter((kind) => kind === "Timeout").length;
+  const policies = office.state(Policy);
+  const before = countTimers();
+  const { ready } = policies;
+  expect(countTimers()).toBe(before + 1);
+  await ready;
+  expect(countTimers()).toBeLessThanOrEqual(before);
 });
 
 test("only leaked states cause an incident", async () => {

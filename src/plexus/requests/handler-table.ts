@@ -28,22 +28,17 @@ interface HandledTopic {
   endpoint?: EndpointHandle;
 }
 
-/** Calls `use` at once, or when the responder has been loaded. */
-type WithResponder = (
-  use: (responder: Pick<Responder, "answer">) => Promise<void>,
-) => Promise<void>;
-
 export class HandlerTable {
   readonly #host: PlexusHost;
-  readonly #withResponder: WithResponder;
+  readonly #obtainResponder: () => Pick<Responder, "answer">;
   /** By request topic. */
   readonly #handled = new Map<string, HandledTopic>();
   /** True from the call of `close`, while running handlers may still transmit and ask. */
   #isDraining = false;
 
-  constructor(host: PlexusHost, withResponder: WithResponder) {
+  constructor(host: PlexusHost, obtainResponder: () => Pick<Responder, "answer">) {
     this.#host = host;
-    this.#withResponder = withResponder;
+    this.#obtainResponder = obtainResponder;
   }
 
   add(
@@ -90,11 +85,8 @@ export class HandlerTable {
     this.#handled.set(topic, handled);
     registrations.add(registration);
     for (const key of keys) handlers.set(key, handler);
-    const begun = this.#withResponder(async (responder) => {
-      if (!registrations.has(registration) || this.#isDraining) return;
-      handled.endpoint ??= responder.answer(question, handlers, limits);
-      await handled.endpoint.offer();
-    });
+    handled.endpoint ??= this.#obtainResponder().answer(question, handlers, limits);
+    const begun = handled.endpoint.offer();
     addPendingOffer(this.#host, topic, begun);
     if (signal !== undefined) registration.endBy(signal);
     return registration;

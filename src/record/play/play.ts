@@ -114,8 +114,6 @@ class Player {
       this.#check();
       this.#senders.isLive = live;
       this.#learnTypes();
-      // Loaded before the clock starts, so that the first message is not late.
-      await this.#internals.control.load();
       let lengthMs = await this.#playRound();
       // oxlint-disable-next-line no-unmodified-loop-condition -- The signal ends it.
       while (loop && lengthMs !== undefined) {
@@ -283,7 +281,7 @@ class Player {
     const event = { ...recorded, payload: new Uint8Array(recorded.payload) };
     const { schemaId, schema } = event;
     // The subscribers of this plexus then need not wait for the sender's description.
-    if (schemaId && schema) this.#internals.control.services?.schemas.add(schemaId, schema);
+    if (schemaId && schema) this.#internals.control.obtain().schemas.add(schemaId, schema);
     if (event.role === "snapshot") {
       this.#senders.values.restore(sender, type.neuron, event, this.#keyOf(event, type));
       this.#counts.restoredCount += 1;

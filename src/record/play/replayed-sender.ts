@@ -47,7 +47,7 @@ export class ReplayedSender extends Plexus {
     const { host, control } = this.#internals;
     return new NestedControl("outer", host.origin.text, (message, peer) => {
       if (this.#isForbidden()) this.close({ lingerMs: 0 }).catch(() => {});
-      else void control.receive(message, undefined, peer);
+      else void control.obtain().receive(message, undefined, peer);
     });
   }
 

@@ -68,7 +68,7 @@ export class Senders {
     const sender = new ReplayedSender(fullName, this.#isForbidden, id);
     this.#byId.set(id, sender);
     this.#plexus.infuse(sender);
-    await Promise.all([sender, this.#plexus].map(({ internals }) => internals.control.load()));
+    for (const { internals } of [sender, this.#plexus]) internals.control.obtain();
     // The states of this process subscribe to the new sender meanwhile.
     await nextImmediate();
     return sender;

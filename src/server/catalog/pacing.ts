@@ -17,18 +17,16 @@ const firstMessagesPerTurn = 50;
 export function paceDescriptions(plexus: Plexus): void {
   /** Resolves after the turn of the last large part. */
   let pause: Wait;
-  void plexus.internals.control.whenLoaded(({ router }) => {
-    router.register({
-      waitBefore({ topic, values }) {
-        if (topic !== networkTopic || values.length <= promptCountMax) return undefined;
-        const wait = pause;
-        const next: Promise<void> = turnAfter(wait).then(() => {
-          if (pause === next) pause = undefined;
-        });
-        pause = next;
-        return wait;
-      },
-    });
+  plexus.internals.control.obtain().router.register({
+    waitBefore({ topic, values }) {
+      if (topic !== networkTopic || values.length <= promptCountMax) return undefined;
+      const wait = pause;
+      const next: Promise<void> = turnAfter(wait).then(() => {
+        if (pause === next) pause = undefined;
+      });
+      pause = next;
+      return wait;
+    },
   });
 }
 

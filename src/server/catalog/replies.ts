@@ -30,7 +30,7 @@ export async function schemaOfReply(
     const listed = responders.find(({ node }) => node === sender)?.answerSchema;
     return listed ?? (sender === undefined ? undefined : network?.schemaOf(topic, sender));
   }
-  const { schemas } = await plexus.internals.control.load();
+  const { schemas } = plexus.internals.control.obtain();
   await schemas.find(topic, schemaId, undefined, sender);
   return schemas.get(schemaId);
 }

@@ -33,7 +33,7 @@ export async function accessOf(
   if (keys === undefined)
     throw new Refusal("forbidden", `this client may not ${action} ${topic}`, "type");
   hub.useTopic(topic);
-  if (action === "send") await hub.addSchema(type);
+  if (action === "send") hub.addSchema(type);
   const keyReader = keys === "all" ? undefined : await hub.trustedKeys.readerOf(topic);
   return { type, keys, keyReader };
 }

@@ -69,7 +69,7 @@ export class Responder {
     const chosen = chosenKeys(access, header.keys);
     const keys = chosen === "all" ? undefined : [...chosen];
     const question = await this.#questionOf(access, replyType, keys !== undefined);
-    await hub.addSchema(replyType);
+    hub.addSchema(replyType);
     const offers = await client.obtainOffers();
     client.checkOpen();
     const handler = (payload: Uint8Array, call: QuestionCall): AsyncIterable<Uint8Array> =>

@@ -11,6 +11,7 @@ import { parsePartPath } from "../../record/file/part-names.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
+import { callSafely } from "../../util/waiting/call-safely.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { keptByBridge } from "../kept-limits.ts";
 import { readSaved, savedPathOf, writeSaved } from "./file.ts";
@@ -73,7 +74,7 @@ export class LastValueKeeper {
     await this.#read(this.#log).catch(fail);
     this.#table.endRun();
     this.#reportEvicted("this start");
-    await this.#restoreValues().catch(fail);
+    callSafely(() => this.#restoreValues(), fail);
     await this.#saver.save().catch(() => {});
   }
 
@@ -146,7 +147,7 @@ export class LastValueKeeper {
     if ((measuredTimeOf(event) ?? 0) > removal.timeMs) this.#view.removals.delete(idOf(removal));
   }
 
-  async #restoreValues(): Promise<void> {
+  #restoreValues(): void {
     for (const value of this.#table.values()) {
       const { topic, key = "", sender, schemaId, schema } = value;
       // A fallback ends with its adapter, and a lease with its controller.
@@ -159,7 +160,7 @@ export class LastValueKeeper {
         this.#view.senderNames.set(sender, value.senderName);
         // A declared type compares its schema with that of the value.
         if (schemaId !== undefined && this.#catalog.declarations.has(topic))
-          (await this.#plexus.internals.control.load()).schemas.add(schemaId, schema);
+          this.#plexus.internals.control.obtain().schemas.add(schemaId, schema);
       }
     }
   }

@@ -132,7 +132,7 @@ test.for([
 test("`askAll` ends the pacing of the offers, and later keys do not start it again", async () => {
   const Adjust = questionOf("Adjust");
   const { plexus, requester } = await startFleet(Adjust);
-  const { router } = await plexus.internals.control.load();
+  const { router } = plexus.internals.control.obtain();
   const hints: string[] = [];
   router.register({
     subscriptionReceived: (topic, isNew, follow) => {

@@ -161,7 +161,7 @@ test("only the end of its sender's snapshot shows that a restored value was with
   await shed.transmit(Water, { tank: "B", value: 1 });
   await expect.poll(waterCount).toBe(1);
 
-  const driver = (await shed.internals.control.load()).router.driverOf(topic);
+  const driver = shed.internals.control.obtain().router.driverOf(topic);
   const receive = driver.receive.bind(driver);
   serve = await serve.restart("SIGTERM", () => {
     shed.withdraw(Water, "B");

@@ -62,8 +62,6 @@ class Network {
     this.#plexuses.push(plexus);
     const state = plexus.state(Door);
     this.states.push(state);
-    // The protocol loads on demand, which takes real time.
-    await vi.dynamicImportSettled();
     await this.#settle(Promise.all([state.ready, plexus.transmit(Door, { name })]));
     state.on("change", ({ key, isStale }) => void (isStale && this.staleKeys.push(key)));
   }

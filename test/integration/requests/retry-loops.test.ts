@@ -14,7 +14,7 @@ async function askAll(plexus: Plexus): Promise<void> {
 
 /** How many calls fail before the event loop runs again; at most 1,000. */
 async function failuresInOneTask(call: () => Promise<unknown>, failure: object): Promise<number> {
-  // The first request loads code, and searches for responders.
+  // The first request searches for responders.
   await expect(call()).rejects.toMatchObject(failure);
   await nextTask();
   let hasLoopRun = false;

@@ -150,7 +150,7 @@ describe("a schema that is late", () => {
   async function stalledAfter(sent, read) {
     const { sender, panel, kinds } = programs();
     ignoreSchemasInMessages();
-    await panel.internals.control.load();
+    panel.internals.control.obtain();
     const link = await wire(sender, panel);
     const stalled = new Promise((resolve) => panel.reactRaw(read, () => resolve(link.stall())));
     const [got, state, statuses] = [handled(panel, read), panel.state(read), []];
@@ -286,7 +286,7 @@ test.each([
   },
 );
 
-test("a new state gets a message that waits for its schema while the state's code loads", async () => {
+test("a new state gets a message that waits for its schema", async () => {
   const { sender, panel, incidents } = programs();
   const [Celsius, NotKept] = [temperatureIn("°C"), withNote({ keep: false })];
   let state;
@@ -304,7 +304,7 @@ test("a new state gets a message that waits for its schema while the state's cod
 test("an own value that is withdrawn during the comparison does not return", async () => {
   const plexus = quietPlexus();
   for (const tank of ["A", "B"]) await plexus.transmit(withNote(), reading(20, tank));
-  const { kept } = await plexus.internals.control.load();
+  const { kept } = plexus.internals.control.obtain();
   const source = kept.sourceOf(temperatureIn("°C"));
   plexus.withdraw(withNote(), "A");
   await source.ready;
@@ -324,11 +324,15 @@ test.each([
     const Fahrenheit = temperatureIn("°F", { keep: false });
     await wire(sender, panel);
     await sender.ready(Fahrenheit);
-    const arrived = new Promise((resolve) => panel.reactRaw(Fahrenheit, resolve));
+    // By its name, because the neuron would give the panel the schema.
+    const closed = new Promise((resolve) =>
+      panel.reactRaw(Fahrenheit.name, () => {
+        if (search === "begun") setImmediate(() => resolve(panel.close()));
+        else resolve(panel.close());
+      }),
+    );
     await sender.transmit(Fahrenheit, reading(68));
-    await arrived;
-    if (search === "begun") await panel.internals.control.load();
-    await panel.close();
+    await closed;
     expect([got, panel.stats().dropped.closed]).toEqual([expected, droppedCount]);
   },
 );
@@ -345,7 +349,7 @@ test("ganglia without a plexus compare their schemas", async () => {
 });
 
 test("the table refuses a schema that does not have the id, or is too large", async () => {
-  const { schemas } = await quietPlexus().internals.control.load();
+  const { schemas } = quietPlexus().internals.control.obtain();
   const [celsius, fahrenheit] = ["°C", "°F"].map((unit) => identityOf(temperatureIn(unit).codec));
   const large = { name: "text", schema: { notation: "text", text: "x".repeat(70_000) } };
   expect(schemas.add(fahrenheit.id, celsius.schema)).toBeUndefined();

@@ -38,7 +38,7 @@ async function programs() {
   ignoreSchemasInMessages();
   const [reader, open] = [quietPlexus(), quietPlexus()];
   const hidden = quietPlexus({ visibility: "hidden" });
-  const { schemas } = await reader.internals.control.load();
+  const { schemas } = reader.internals.control.obtain();
   const incidents = [];
   reader.on("incident", (incident) => incidents.push(incident));
   const messagesOf = (kind) => incidents.flatMap((it) => (it.kind === kind ? it.message : []));

@@ -1,5 +1,5 @@
 /** A stream's bucket has the schemas of its messages, so that they outlive their senders. */
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { z } from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
@@ -102,15 +102,6 @@ test("a handler beside a new state runs once for a message with a harmless other
   const panel = await program(server, {}, { from: "all" });
   const [attempts, incidents] = [[], incidentsOf(panel)];
   const Celsius = temperatureIn("°C", { keep: true });
-  // The state's code arrives after the message, and before the verdict.
-  const { control } = panel.internals;
-  const load = control.load.bind(control);
-  const isHeld = () => panel.stats().topics[Celsius.name]?.queueDepth > 0;
-  vi.spyOn(control, "load").mockImplementationOnce(async () => {
-    const services = await load();
-    while (!isHeld() && attempts.length === 0) await new Promise(setImmediate);
-    return services;
-  });
   const state = panel.state(Celsius);
   panel.react(Celsius, (_, { delivery }) => void attempts.push(delivery.attempt));
   await state.ready;

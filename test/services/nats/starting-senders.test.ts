@@ -34,7 +34,7 @@ describe.each(["nats", "mqtt"])("on %s", (kind) => {
     // It has sent no message.
     await expect.poll(programs).toContain("first joined");
     let earlyCount = 0;
-    (await first.internals.control.load()).router.register({
+    first.internals.control.obtain().router.register({
       messageReceived: (message) => {
         if (message.kind === "follow" && !message.isRoutine) earlyCount += 1;
       },
@@ -50,7 +50,7 @@ describe.each(["nats", "mqtt"])("on %s", (kind) => {
   test("a sender that the router does not know yet is still asked at once", async () => {
     const { programs, plexus } = await observeAt(url, { skipsCounters: true });
     const sender = await start("unknown");
-    const { router } = await plexus.internals.control.load();
+    const { router } = plexus.internals.control.obtain();
     vi.spyOn(router, "renewAt").mockReturnValue(false);
     const renew = vi.spyOn(router, "renew");
     await sender.transmit(typeOf(0), { level: 1 });

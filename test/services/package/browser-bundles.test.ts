@@ -106,6 +106,20 @@ async function esbuildBundle(source: string, options: esbuild.BuildOptions): Pro
   return outputFiles.map(({ text }) => text);
 }
 
+/** The files that a browser loads at once for these files of dist. Each import must be relative. */
+async function filesLoadedBy(entries: readonly string[]): Promise<Set<string>> {
+  const dist = project.path("node_modules/plexo/dist");
+  const files = new Set(entries.map((name) => resolve(dist, `${name}.js`)));
+  for (const file of files) {
+    const { staticImports } = parseSync(file, await readFile(file, "utf8")).module;
+    for (const { moduleRequest } of staticImports) {
+      expect(moduleRequest.value).toMatch(/^\.\.?\/.*\.js$/);
+      files.add(resolve(dirname(file), moduleRequest.value));
+    }
+  }
+  return files;
+}
+
 const esbuildModes: readonly (readonly [string, esbuild.BuildOptions])[] = [
   ["--bundle", {}],
   ["--bundle --format=esm", { format: "esm" }],
@@ -141,8 +155,14 @@ describe("without the optional packages", () => {
     await expect(esbuildBundle(source, {})).rejects.toThrow('Could not resolve "msgpackr');
   });
 
+  test("a page with the client and an import map loads no plexus", async () => {
+    const files = await filesLoadedBy(["vocabulary", "client/index", "codec/json"]);
+    const code = (await Promise.all([...files].map((file) => readFile(file, "utf8")))).join("");
+    expect(code).toMatch(/\bState = class\b/);
+    expect(code).not.toMatch(/\bPlexus = class\b/);
+  });
+
   test("a page without a bundler needs no file from outside dist", async () => {
-    const dist = project.path("node_modules/plexo/dist");
     const entries = [
       "index",
       "client/index",
@@ -152,16 +172,8 @@ describe("without the optional packages", () => {
       "ganglion/websocket",
       "network/index",
     ];
-    const onDemand = ["shared/control-services", "shared/request-service"];
-    const files = new Set([...entries, ...onDemand].map((name) => resolve(dist, `${name}.js`)));
-    for (const file of files) {
-      const { staticImports } = parseSync(file, await readFile(file, "utf8")).module;
-      for (const { moduleRequest } of staticImports) {
-        expect(moduleRequest.value).toMatch(/^\.\.?\/.*\.js$/);
-        files.add(resolve(dirname(file), moduleRequest.value));
-      }
-    }
-    expect(files).toContain(resolve(dist, "shared/core.js"));
+    const core = project.path("node_modules/plexo/dist/shared/core.js");
+    expect(await filesLoadedBy(entries)).toContain(core);
   });
 });
 

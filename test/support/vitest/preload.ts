@@ -4,5 +4,3 @@
  */
 /* oxlint-disable import/no-unassigned-import */
 import "../../../src/devices/discovery/adapter.ts";
-import "../../../src/plexus/control-services.ts";
-import "../../../src/plexus/requests/request-service.ts";

@@ -5,9 +5,8 @@ import { jsonCodec } from "plexo/json";
 import type { Finding } from "plexo/network";
 import { PubSubGanglion, type PubSubOptions } from "plexo/pubsub";
 import { onTestFinished } from "vitest";
-// Loaded on demand, these could take vitest longer than `why` waits for a reply.
+// Loaded on demand, this could take vitest longer than `why` waits for a reply.
 import "../../../src/cli/commands/why/why.ts";
-import "../../../src/plexus/control-services.ts";
 import { linesOf, TestShell } from "../cli/shell.ts";
 import { openPlexus } from "../joined.ts";
 

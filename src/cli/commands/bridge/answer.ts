@@ -7,9 +7,9 @@ import { isCompleteTopic } from "../../payload/topic-kinds.ts";
 
 /**
  * Call it when the bridge has all its transports.
- * @throws {UsageError} (rejects) if a topic is incomplete, or no request of it can arrive.
+ * @throws {UsageError} if a topic is incomplete, or no request of it can arrive.
  */
-export async function answerClients(bridge: Plexus, topics: readonly string[]): Promise<void> {
+export function answerClients(bridge: Plexus, topics: readonly string[]): void {
   const { host, requests } = bridge.internals;
   for (const topic of new Set(topics)) {
     if (!isCompleteTopic(topic))
@@ -25,6 +25,6 @@ export async function answerClients(bridge: Plexus, topics: readonly string[]): 
           "this topic; check the URLs, --topic and --ignore",
       );
     }
-    serveAsProxy(await requests.load(), topic, copyingNeuron);
+    serveAsProxy(requests.obtain(), topic, copyingNeuron);
   }
 }
