@@ -6,9 +6,6 @@ import ts from "typescript";
 /** How deep the members of types without an exported name are followed. */
 const depthMax = 4;
 
-/** Types that connect plexo's own transports to a plexus. Users cannot import them. */
-const opaqueTypes = new Set(["Requests", "ArrivalMetadata"]);
-
 /**
  * One line for each export, member and string literal, sorted. `plexo/nats NatsOptions.prefix` is a
  * member, `f(1).x` a member of the first parameter, and `f().x` one of the result.
@@ -107,7 +104,6 @@ class Walker {
    */
   #follow(path, type, outer) {
     if (outer.length > depthMax || outer.includes(type)) return;
-    if (opaqueTypes.has(type.getSymbol()?.name ?? "")) return;
     if ([type.aliasSymbol, type.getSymbol()].some((each) => this.#isNamedType(each, type))) return;
     this.#expand(path, type, outer);
   }

@@ -6,11 +6,9 @@ export { Axon, type AxonValues, type OnceOptions, type ValuesOptions } from "./c
 export type { Delivery } from "./core/delivery.ts";
 export type {
   AdaptOptions,
-  Attachment,
   CloseOptions,
   FlushOptions,
   Ganglion,
-  Junction,
   ReadyOptions,
   TransmitArguments,
   TransmitOptions,
@@ -54,7 +52,6 @@ export {
 } from "./core/state.ts";
 export type { BacklogStats, Counts, Histogram, RequestStats, Stats } from "./core/stats.ts";
 export type { Subscription } from "./core/subscription.ts";
-export type { Talk } from "./core/talk.ts";
 export type { TopicPattern } from "./core/topic.ts";
 export type { TraceContext } from "./core/trace-context.ts";
 export type { FilterOptions } from "./ganglion/filter.ts";

@@ -35,6 +35,7 @@ export class InprocGanglion extends GanglionBase<Synapse> {
     return joinWaits(synapse.transduceToAudience(impulse, patience), forwarded);
   }
 
+  /** @internal */
   override transduce(impulse: Impulse, patience?: Patience): Wait {
     const synapse = this.synapseForArrival(impulse.topic);
     if (typeof synapse === "string") return undefined;

@@ -183,6 +183,7 @@ export abstract class TransportGanglion<
     return label !== undefined && this.#origin.isOriginOf(label);
   }
 
+  /** @internal */
   override transduce(impulse: Impulse, patience?: Patience): Wait {
     if (impulse.staysInProcess) return undefined;
     const { neuron } = impulse;

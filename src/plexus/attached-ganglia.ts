@@ -236,9 +236,7 @@ export class AttachedGanglia {
 
   /** The same for one topic. */
   statsOf(topic: string): Counts[] {
-    const joined = this.#all.map(({ ganglion }) => {
-      return ganglion.statsOf?.(topic) ?? countsOf(topic, ganglion.stats());
-    });
+    const joined = this.#all.map(({ ganglion }) => ganglion.statsOf(topic));
     return [...this.#closedStats.map((stats) => countsOf(topic, stats)), ...joined];
   }
 

@@ -354,7 +354,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     if (error !== undefined) throw error;
   }
 
-  /** A command that an adapter sends to the device must not reach another program's adapter too. */
+  /** @internal A command that an adapter sends to the device must not reach another program's adapter too. */
   override transduce(impulse: Impulse, patience?: Patience): Wait {
     return this.#adapters.takes(impulse) ? undefined : super.transduce(impulse, patience);
   }

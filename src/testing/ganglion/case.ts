@@ -31,7 +31,7 @@ export interface Capabilities {
    */
   readonly carriesMarks?: boolean | undefined;
   /**
-   * The ganglion carries control messages between plexuses (`Talk`), which kept values, requests
+   * The ganglion carries control messages between plexuses, which kept values, requests
    * and `plexo/network` need. Default: false.
    */
   readonly carriesTalk?: boolean | undefined;

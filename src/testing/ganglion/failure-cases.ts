@@ -272,8 +272,7 @@ export const failureCases: readonly GanglionCase[] = [
       }
       for (const peer of [sender, receiver]) {
         const { topics } = peer.stats();
-        if (peer.statsOf !== undefined)
-          assert.deepEqual(peer.statsOf(textNeuron), topics[textNeuron.name]);
+        assert.deepEqual(peer.statsOf(textNeuron), topics[textNeuron.name]);
       }
     },
   },
