@@ -4,7 +4,6 @@ export { exportTables } from "./export/export-tables.ts";
 export type {
   ExportedTable,
   ExportOptions,
-  ExportProgress,
   ExportResult,
   ExportSource,
 } from "./export/options.ts";

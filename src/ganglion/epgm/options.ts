@@ -28,14 +28,6 @@ export interface EpgmOptions {
   readonly messageBytesMax?: number | undefined;
   /** How many sent bytes all channels together keep for retransmission. Default: 64 MiB. */
   readonly windowBytesMax?: number | undefined;
-  /** How long a packet can be retransmitted. Default: 10,000 ms. */
-  readonly windowMs?: number | undefined;
-  /** The receive window of each source, in packets; at least 2. Default: 65,536. */
-  readonly windowPacketsMax?: number | undefined;
-  /** How many bytes of incomplete packets and messages each channel keeps. Default: 64 MiB. */
-  readonly heldBytesMax?: number | undefined;
-  /** How many sources a channel tracks. The one silent for longest is evicted. Default: 1,024. */
-  readonly sourcesMax?: number | undefined;
   /**
    * A key of at least 32 random bytes, shared by all members of a group. It encrypts and
    * authenticates every packet; other packets are ignored. libzmq cannot join such a group.
@@ -56,10 +48,6 @@ export const epgmOptionTable: OptionTable<EpgmOptions> = {
   datagramBytesMax: "a number",
   messageBytesMax: "a number",
   windowBytesMax: "a number",
-  windowMs: "a number",
-  windowPacketsMax: "a number",
-  heldBytesMax: "a number",
-  sourcesMax: "a number",
   groupKey: "a Uint8Array",
   open: "a boolean",
   graceMs: "a number",
@@ -119,9 +107,6 @@ const bitsPerSecondMin = 12_000;
 /** The header of a data packet, an offset, and at least some bytes of a message. */
 const datagramBytesMin = 128;
 
-/** A missing packet, and the next one, by which a receiver notices the loss. */
-const windowPacketsMin = 2;
-
 /** The limit of UDP over IPv4. */
 const datagramBytesLimit = 65_507;
 
@@ -140,15 +125,6 @@ export function completeEpgmOptions(options: EpgmOptions): CompleteEpgmOptions {
     ),
     messageBytesMax: checkCount("messageBytesMax", options.messageBytesMax ?? 16 * 2 ** 20),
     windowBytesMax: checkCount("windowBytesMax", options.windowBytesMax ?? 64 * 2 ** 20),
-    windowMs: checkMilliseconds("windowMs", options.windowMs ?? 10_000),
-    windowPacketsMax: checkRange(
-      "windowPacketsMax",
-      options.windowPacketsMax ?? 65_536,
-      windowPacketsMin,
-      2 ** 30,
-    ),
-    heldBytesMax: checkCount("heldBytesMax", options.heldBytesMax ?? 64 * 2 ** 20),
-    sourcesMax: checkCount("sourcesMax", options.sourcesMax ?? 1_024),
     graceMs: checkMilliseconds("graceMs", options.graceMs ?? 1_000),
     groupKey: checkGroupKey(options.groupKey),
   };

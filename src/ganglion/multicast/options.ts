@@ -22,7 +22,7 @@ export interface MulticastOptions extends GanglionOptions {
   readonly hops?: number | undefined;
   /** Maximum rate of each type in bit/s, including retransmissions. Default: 100,000,000. */
   readonly bitsPerSecond?: number | undefined;
-  /** Interval between heartbeats. Default: 1,000 ms; with more than 100 nodes, 10 ms per node. */
+  /** @internal Interval between heartbeats. Default: 1,000 ms; with more than 100 nodes, 10 ms per node. */
   readonly heartbeatIntervalMs?: number | undefined;
   /**
    * A key of at least 32 random bytes, shared by all nodes. It encrypts and authenticates all

@@ -38,7 +38,7 @@ export interface AnnouncedType {
 export interface GenerateTypesOptions {
   /** Called for each topic whose schema cannot be read. The module leaves its values untyped. */
   readonly onUnreadable?: ((topic: string, reason: string) => void) | undefined;
-  /** Called for each topic that has several versions, none of which reads all the others. */
+  /** @internal Called for each topic that has several versions, none of which reads all the others. */
   readonly onConflict?: ((topic: string, reason: string) => void) | undefined;
 }
 

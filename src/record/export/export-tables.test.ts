@@ -7,7 +7,7 @@ import { bytesCodec, StoreError, UsageError } from "plexo";
 import { avroCodec } from "plexo/avro";
 import { compressedCodec } from "plexo/compressed";
 import type { MonitorEvent } from "plexo/monitor";
-import { type ExportOptions, type ExportProgress, exportTables } from "plexo/record";
+import { type ExportOptions, exportTables } from "plexo/record";
 import { loadTranscoder } from "plexo/schemas";
 import { describe, expect, test } from "vitest";
 import {
@@ -21,6 +21,7 @@ import {
   topic,
 } from "../../../test/support/exports.ts";
 import { Staging } from "../../io/staging.ts";
+import type { ExportProgress } from "./options.ts";
 import { writeWorkbook } from "./xlsx.ts";
 
 const unitSchema = (unit: string) => ({

@@ -41,7 +41,7 @@ export interface ExportOptions {
    * value counts while it is fresh, also in intervals without a message.
    */
   readonly stats?: readonly ("weighted" | "min" | "max")[] | undefined;
-  /** Intervals count from this long after 1 January 1970, a Thursday: 4 days for Mondays. Default: 0. */
+  /** @internal Intervals count from this long after 1 January 1970, a Thursday: 4 days for Mondays. Default: 0. */
   readonly everyOffsetMs?: number | undefined;
   /** An IANA name, such as `Europe/Berlin` or `UTC`. Default: the local time zone. */
   readonly timeZone?: string | undefined;
@@ -52,7 +52,7 @@ export interface ExportOptions {
   /** Topics or patterns. Default: all. */
   readonly topics?: readonly TopicPattern[] | undefined;
   /**
-   * Writes one table, named `selection`, with a column for each of these fields. Without `key`, each key
+   * @internal Writes one table, named `selection`, with a column for each of these fields. Without `key`, each key
    * gets a column. Not with `topics` or `everyMs`.
    */
   readonly columns?:
@@ -71,7 +71,7 @@ export interface ExportOptions {
   readonly toMs?: number | undefined;
   /** Replaces existing files. */
   readonly overwrite?: boolean | undefined;
-  /** Called after every few thousand messages or rows. */
+  /** @internal Called after every few thousand messages or rows. */
   readonly onProgress?: ((progress: ExportProgress) => void) | undefined;
   /** Cancels the export, which then rejects with the signal's reason and leaves no file. */
   readonly signal?: AbortSignal | undefined;
@@ -89,7 +89,7 @@ export interface PlotOptions {
   })[];
 }
 
-/** How far an export has come. */
+/** @internal How far an export has come. */
 export interface ExportProgress {
   /**
    * In this order. `scan` and `decode` count messages, and `write` counts rows. `decode` is complete

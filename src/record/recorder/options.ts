@@ -17,17 +17,17 @@ export interface RecorderOptions {
   readonly partBytesMax?: number | undefined;
   /** Starts a new part at each multiple of this duration in UTC, such as each full hour. */
   readonly partMs?: number | undefined;
-  /** The multiples count from this long after 1 January 1970, a Thursday: 4 days for Mondays. Default: 0. */
+  /** @internal The multiples count from this long after 1 January 1970, a Thursday: 4 days for Mondays. Default: 0. */
   readonly partOffsetMs?: number | undefined;
   /** Deletes the oldest parts, those of earlier runs too, to keep all parts within this size. */
   readonly totalBytesMax?: number | undefined;
-  /** Writes to the disk this often. A longer time spares an SD card, and a crash loses more. Default: 500. */
+  /** @internal Writes to the disk this often. A longer time spares an SD card, and a crash loses more. Default: 500. */
   readonly flushMs?: number | undefined;
   /** Called when the disk is full or too small, parts are deleted for that reason, or a part cannot be packed. Default: prints a warning. */
   readonly onWarning?: ((text: string) => void) | undefined;
-  /** Holds only the events of this last period, in memory, and writes them when `save` is called. */
+  /** Holds only the events of this last period, in memory, and writes them when `save` is called. It uses at most 256 MiB. */
   readonly lastMs?: number | undefined;
-  /** The memory for `lastMs`. If it is full, the period becomes shorter. Default: 256 MiB. */
+  /** @internal The memory for `lastMs`. If it is full, the period becomes shorter. Default: 256 MiB. */
   readonly lastBytesMax?: number | undefined;
 }
 

@@ -19,7 +19,7 @@ export interface HttpGatewayOptions
   readonly topics?: readonly TopicPattern[] | undefined;
   /** The topics and patterns that it does not serve. */
   readonly ignored?: readonly TopicPattern[] | undefined;
-  /** By topic, one or more tokens that can only publish that topic. They may stand in a URL, as `?token=`. */
+  /** @internal By topic, one or more tokens that can only publish that topic. They may stand in a URL, as `?token=`. */
   readonly publishTokens?: Readonly<Record<string, string | readonly string[]>> | undefined;
   /** The topics that a `GET` with a query may publish. It needs a token for only that topic. */
   readonly publishByGet?: readonly string[] | undefined;

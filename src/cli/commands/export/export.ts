@@ -1,6 +1,6 @@
 /** `plexo export`: converts a recording to spreadsheets. */
 import { UsageError } from "plexo";
-import type { ExportOptions, ExportProgress } from "plexo/record";
+import type { ExportOptions } from "plexo/record";
 import { type ExportResult, exportTables, openRecording } from "plexo/record";
 import { onOneLine } from "../../../util/text/one-line.ts";
 import type { Period } from "../../duration.ts";
@@ -8,6 +8,8 @@ import { allWritten } from "../../output/line-output.ts";
 import { Screen } from "../../output/screen.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
 import { resolveTimeSpan, type TimePoint, warningsOfZone } from "../../time-span.ts";
+
+type ExportProgress = Parameters<NonNullable<ExportOptions["onProgress"]>>[0];
 
 /** The options in the form that commander returns. */
 export interface ExportFlags {
