@@ -7,7 +7,7 @@ import type { MessageEvent, MonitorEvent } from "../../inspect/monitor/events.ts
 import type { LogHooks } from "../../inspect/monitor/log-hooks.ts";
 import { Monitor, type MonitorOptions } from "../../inspect/monitor/monitor.ts";
 import { alignedDelayMs } from "../../io/aligned-delay.ts";
-import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
+import { background, type ClockTimer, nextRealTask, systemClock } from "../../io/clock.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { ClosedError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
@@ -45,7 +45,7 @@ export class Logger {
   readonly #options: LoggerOptions;
   readonly #ledger: Ledger;
   readonly #fetcher: Fetcher;
-  readonly #acks = new StreamAcks(() => this.#flush());
+  readonly #acks = new StreamAcks(() => this.#store());
   readonly #started = makeLatch();
   /** Undefined before the start, and after a failure. */
   #recorder: EventRecorder | undefined;
@@ -149,7 +149,7 @@ export class Logger {
       fetchAge: (topic, sender, sequence) =>
         this.#fetcher.ageOf(sources.obtain(topic, sender), sequence),
       deferAck: (receipt) => {
-        const storedAtMs = this.#isStopped ? undefined : this.#acks.defer(receipt);
+        const storedAtMs = this.#acks.defer(receipt);
         if (storedAtMs !== undefined && !this.#hasStream) {
           this.#hasStream = true;
           void this.#readEarlier((runs) => this.#acks.restore(runs));
@@ -249,6 +249,20 @@ export class Logger {
     await this.monitor.queue.passed();
     if (this.#recorder === undefined) throw new ClosedError("the log has stopped");
     await this.#recorder.flush();
+  }
+
+  /**
+   * Waits while the disk is full or the log has failed. The messages stay in progress meanwhile, so the
+   * stream neither repeats them nor sends more. @throws {ClosedError} (rejects) if the logger closes first.
+   */
+  async #store(): Promise<void> {
+    for (;;) {
+      await this.monitor.queue.passed();
+      // The recorder reports its own failure.
+      if (await this.#recorder?.store(this.#lastWrittenMs).catch(() => false)) return;
+      if (this.#closed !== undefined) throw new ClosedError("the log has stopped");
+      await nextRealTask(pollMs);
+    }
   }
 
   #poll(): void {

@@ -30,7 +30,7 @@ export class StreamAcks {
     return storedAtMs;
   }
 
-  /** Acknowledges the messages so far, or returns them to the stream if the log has failed. */
+  /** Acknowledges the messages so far, or returns them to the stream if the log ends without them. */
   flush(): Promise<void> {
     if (this.#isFlushPlanned) return this.#flushed;
     this.#isFlushPlanned = true;

@@ -1,7 +1,12 @@
 /** Writes events into one file after another, each of which can be read alone. */
 
 import { stepMsMin } from "../../inspect/monitor/event-queue.ts";
-import type { BootRun, MonitorEvent, StatusEvent } from "../../inspect/monitor/events.ts";
+import type {
+  BootRun,
+  MessageEvent,
+  MonitorEvent,
+  StatusEvent,
+} from "../../inspect/monitor/events.ts";
 import { clockSetMs, machineUptimeMs } from "../../io/boot-time.ts";
 import { systemClock } from "../../io/clock.ts";
 import { fileExists } from "../../io/large-file.ts";
@@ -22,6 +27,8 @@ interface Part {
   readonly file: EventWriter;
   /** Of what the file was given. */
   readonly counts: Counts;
+  /** A logger's unacknowledged messages since the last flush, each with the `messageCount` after it. */
+  unflushed: { readonly event: MessageEvent; readonly count: number }[];
   /** When the next part is due. Undefined until the first event. */
   endMs: number | undefined;
   bytesMax: number;
@@ -61,6 +68,9 @@ export class PartWriter {
   #pausedAtMs = Number.POSITIVE_INFINITY;
   /** Messages that a full disk has cost, and that no part counts yet. */
   #unrecordedCount = 0;
+  /** Unacknowledged messages that wait for room. Their stream limits their number. */
+  readonly #held: MessageEvent[] = [];
+  #pauseCount = 0;
   #lastMs = 0;
   /** The time of the first event. */
   #startMs: number | undefined;
@@ -84,6 +94,11 @@ export class PartWriter {
     return this.#retryMs !== undefined;
   }
 
+  /** Changes when the disk becomes full. Undefined until all held messages have been written again. */
+  get epoch(): number | undefined {
+    return this.isDiskFull || this.#held.length > 0 ? undefined : this.#pauseCount;
+  }
+
   get byteCount(): number {
     const savedBytes = this.#packer?.savedBytes ?? 0;
     return this.#finishedBytes - savedBytes + (this.#part?.file.byteCount ?? 0);
@@ -104,9 +119,7 @@ export class PartWriter {
     if (part !== undefined && fits(part, event)) return this.#append(part, event);
     if (systemClock.nowMs() < (this.#retryMs ?? 0)) return this.#lose(event);
     // The payload is valid only during this call.
-    return this.#writeLater(
-      event.kind === "message" ? { ...event, payload: new Uint8Array(event.payload) } : event,
-    );
+    return this.#writeLater(event.kind === "message" ? copyOf(event) : event);
   }
 
   /** A logger must not go on writing into a deleted part. */
@@ -157,15 +170,31 @@ export class PartWriter {
       const reason = "disk-full";
       await this.#append(part, { kind: "loss", timeMs, topic: undefined, count, reason });
     }
+    // The moment already has their effect on the state, so they are history.
+    for (let event = this.#held.shift(); event !== undefined; event = this.#held.shift()) {
+      const ageMs = event.ageMs === undefined ? undefined : event.ageMs + timeMs - event.timeMs;
+      await this.#append(part, {
+        ...event,
+        timeMs,
+        ageMs,
+        clockStepMs: undefined,
+        isFetched: true,
+      });
+    }
     return part;
   }
 
   /** Resolves when the disk has the events so far. It may overlap other calls. */
   async flush(): Promise<void> {
     const part = this.#part;
-    await part?.file.flush().catch((cause: unknown) => {
+    if (part === undefined) return;
+    const { messageCount } = part.counts;
+    try {
+      await part.file.flush();
+      part.unflushed = part.unflushed.filter(({ count }) => count > messageCount);
+    } catch (cause) {
       if (part === this.#part || !isDiskFull(cause)) this.#pause(cause);
-    });
+    }
   }
 
   /** Completes the current file. The next event opens another. */
@@ -220,7 +249,7 @@ export class PartWriter {
     this.partCount += 1;
     const counts = { messageCount: 0, lostCount: 0 };
     const limits = { endMs: undefined, bytesMax: 0, lastMs: 0, oldMs: 0, leftCount: 0 };
-    return (this.#part = { path, file, counts, ...limits });
+    return (this.#part = { path, file, counts, unflushed: [], ...limits });
   }
 
   async #writeLater(event: MonitorEvent): Promise<void> {
@@ -245,6 +274,8 @@ export class PartWriter {
   }
 
   #append(part: Part, given: MonitorEvent): Wait {
+    if (given.kind === "loss" && given.count === 0 && given.reason === "disk-full")
+      return undefined;
     this.#startMs ??= given.timeMs;
     const bootRun = this.#bootRunAt(given);
     if (given.clockStepMs !== undefined) this.#hasStepped = true;
@@ -254,6 +285,8 @@ export class PartWriter {
     if (event.kind === "message") this.messageCount += 1;
     else if (event.kind === "loss") this.lostCount += event.count;
     addToCounts(part.counts, event);
+    if (event.kind === "message" && event.isUnacknowledged && this.#settings.isLogger)
+      part.unflushed.push({ event: copyOf(event), count: part.counts.messageCount });
     if (this.#settings.hasParts) part.lastMs = Math.max(part.lastMs, event.timeMs);
     part.leftCount -= 1;
     try {
@@ -284,6 +317,7 @@ export class PartWriter {
       onWarning(`the disk of ${path} is full; messages are lost until there is room`);
     }
     this.#retryMs = 0;
+    this.#pauseCount += 1;
     if (this.#part !== undefined) this.#part.endMs = Number.NEGATIVE_INFINITY;
   }
 
@@ -299,6 +333,8 @@ export class PartWriter {
 
   #lose(event: MonitorEvent): undefined {
     this.skip(event);
+    if (event.kind === "message" && event.isUnacknowledged)
+      return void this.#held.push(copyOf(event));
     const counts = { messageCount: 0, lostCount: 0 };
     addToCounts(counts, event);
     this.unwrittenCount += counts.messageCount;
@@ -306,15 +342,17 @@ export class PartWriter {
   }
 
   /** Counts what a failed part was given, but does not have. @returns False if it has nothing. */
-  async #countLoss({ path, file, counts }: Part): Promise<boolean> {
+  async #countLoss({ path, file, counts, unflushed }: Part): Promise<boolean> {
     const byteCount = await sizeOf(path);
     const stored = file.countsWithin(byteCount);
     const messageCount = counts.messageCount - (stored?.messageCount ?? 0);
     const lostCount = counts.lostCount - (stored?.lostCount ?? 0);
     this.messageCount -= messageCount;
     this.lostCount -= lostCount;
-    this.unwrittenCount += messageCount;
-    this.#unrecordedCount += messageCount + lostCount;
+    const held = unflushed.filter(({ count }) => count > (stored?.messageCount ?? 0));
+    for (const { event } of held) this.#held.push(event);
+    this.unwrittenCount += messageCount - held.length;
+    this.#unrecordedCount += messageCount - held.length + lostCount;
     this.#hasSkipped = true;
     if (stored !== undefined) this.#finishedBytes += byteCount;
     else {
@@ -323,6 +361,10 @@ export class PartWriter {
     }
     return stored !== undefined;
   }
+}
+
+function copyOf(event: MessageEvent): MessageEvent {
+  return { ...event, payload: new Uint8Array(event.payload) };
 }
 
 /** The events that would withdraw the kept values of a moment, by topic, key and sender. */

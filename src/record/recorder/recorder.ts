@@ -63,6 +63,11 @@ export interface EventRecorder extends Recorder {
    * @throws {StoreError} (rejects) if writing has failed.
    */
   flush(): Promise<void>;
+  /**
+   * @internal Like `flush`, but a full disk gets another attempt, at the time of the last event.
+   * @returns False if unacknowledged messages may still wait for room.
+   */
+  store(timeMs: number): Promise<boolean>;
 }
 
 /**
@@ -165,6 +170,16 @@ class QueuedRecorder implements EventRecorder {
     await this.drained();
     await this.#writer.flush().catch((cause: unknown) => this.#fail(cause));
     if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  async store(timeMs: number): Promise<boolean> {
+    // Only an event makes the writer look for room. It does not record this one.
+    if (this.isDiskFull)
+      void this.write({ kind: "loss", timeMs, topic: undefined, count: 0, reason: "disk-full" });
+    await this.drained();
+    const { epoch } = this.#writer;
+    await this.flush();
+    return epoch !== undefined && epoch === this.#writer.epoch;
   }
 
   async save(): Promise<string[]> {

@@ -1,9 +1,16 @@
 /** `plexo serve` and `plexo record` as a service of a stream. */
-import { resolve } from "node:path";
+import { spawnSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
+import { NatsGanglion } from "../../../src/brokers/nats/index.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { Neuron } from "../../../src/index.ts";
+import { Neuron, Plexus } from "../../../src/index.ts";
+import { Logger } from "../../../src/record/catch-up/logger.ts";
+import { createRecorder } from "../../../src/record/index.ts";
 import { RunningCommand } from "../../support/cli/command.ts";
 import { openNetwork } from "../../support/console/network.ts";
 import { makeFolder } from "../../support/console/running-serve.ts";
@@ -11,6 +18,7 @@ import { endWithUs } from "../../support/end-with-us.ts";
 import { numbersBelow, plexusOn } from "../../support/history.ts";
 import { readLog } from "../../support/logged-events.ts";
 import { namespace } from "../../support/neurons.ts";
+import { needs } from "../../support/platform.ts";
 import { manage } from "./brewery.ts";
 import { startServer } from "./server.ts";
 
@@ -83,3 +91,71 @@ test.for(["serve", "record"])(
     expect(await readLog(path, Level.name)).toMatchObject(whole);
   },
 );
+
+/** A logger on a disk of 4 MB, whose first ten messages are acknowledged. */
+async function startOnSmallDisk(context) {
+  needs("Linux", context);
+  const disk = makeFolder()("disk");
+  mkdirSync(disk);
+  const { status } = spawnSync("mount", ["-t", "tmpfs", "-o", "size=4m", "tmpfs", disk]);
+  context.skip(status !== 0, "needs root, to mount a tmpfs");
+  onTestFinished(() => void spawnSync("umount", ["--lazy", disk]));
+  const { address } = await startServer({ jetstream: true });
+  const url = `nats://${address}?stream=BREWERY`;
+  const stream = { name: "BREWERY", service: "log", ackWaitMs: 1_000 };
+  const plexus = new Plexus({ ganglia: [new NatsGanglion({ servers: [address], stream })] });
+  plexus.on("incident", () => {});
+  const [path, ignore] = [join(disk, "log.mcap"), () => {}];
+  const recorder = await createRecorder({ path, totalBytesMax: 1e9, onWarning: ignore });
+  const logger = new Logger(plexus, { waitsForDisk: false, onEvent: ignore, onWarning: ignore });
+  const close = async () => {
+    await logger.close();
+    await Promise.allSettled([plexus.close(), recorder.close()]);
+  };
+  onTestFinished(close);
+  await logger.start(recorder);
+  const sensor = await plexusOn(url);
+  await Promise.all([sensor.ready(Level), logger.monitor.ready]);
+  const { consumers } = await manage(address);
+  const info = async () =>
+    (await consumers.list("BREWERY").next()).find((each) => each.name.startsWith("log"));
+  let n = 0;
+  const sendUpTo = async (end) => {
+    const noise = () => randomBytes(1_000).toString("hex");
+    while (n < end) await sensor.transmit(Level, { tank: "a", n: n++, noise: noise() });
+    await sensor.flush();
+  };
+  const acked = async () => (await info()).ack_floor.stream_seq;
+  await sendUpTo(10);
+  await expect.poll(acked, patiently).toBe(10);
+  return { disk, path, recorder, info, acked, sendUpTo, close };
+}
+
+test("messages stay unacknowledged while the disk is full, and are then logged once", async (context) => {
+  const { disk, path, info, acked, sendUpTo, close } = await startOnSmallDisk(context);
+  const other = join(disk, "other");
+  expect(() => writeFileSync(other, Buffer.alloc(1e7))).toThrow("ENOSPC");
+  await sendUpTo(700);
+  await sleep(3_000);
+  expect(await acked()).toBeLessThan(20);
+  expect(await info()).toMatchObject({ num_redelivered: 0 });
+  expect((await info()).num_pending).toBeGreaterThan(100);
+  rmSync(other);
+  await expect.poll(acked, { timeout: 20_000 }).toBe(700);
+  await close();
+  expect(await readLog(path, Level.name)).toMatchObject({ numbers: numbersBelow(700), losses: [] });
+});
+
+test("messages stay unacknowledged after the log has failed", async (context) => {
+  const { disk, recorder, info, acked, sendUpTo, close } = await startOnSmallDisk(context);
+  // The next part cannot be created.
+  spawnSync("umount", ["--lazy", disk]);
+  rmSync(disk, { recursive: true });
+  await recorder.write({ kind: "loss", timeMs: 0, topic: undefined, count: 1, reason: "lost" });
+  await expect(recorder.closed).rejects.toThrow("cannot record");
+  await sendUpTo(30);
+  await sleep(2_500);
+  expect(await info()).toMatchObject({ num_ack_pending: 20, num_redelivered: 0 });
+  await close();
+  expect(await acked()).toBe(10);
+});
