@@ -372,7 +372,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     if (synapse.wire.isCommand && !this.#sender.admitCommand(synapse, impulse)) return undefined;
     this.#traces.capture(impulse);
     this.#refusals.transmittedCount += 1;
-    if (synapse.neuron?.isKept !== true) this.#pauses.offered();
+    if (synapse.neuron?.isKept !== true) this.#pauses.offered(impulse);
     this.#control.messageOffered(synapse.topic, impulse);
     const isJob = this.#member !== undefined && this.#isShared(impulse);
     const paced = isJob ? this.#member?.offered(synapse, impulse, patience) : undefined;
@@ -385,10 +385,8 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
   }
 
   /**
-   * Resolves when the broker has received all earlier messages. Messages lost with an earlier
-   * connection are counted as `unconfirmed`, and fail the call only if a pause
-   * of this process is the cause.
-   * @throws {TransportError} (rejects) if the broker has refused a message since the last
+   * Resolves when the broker has received all earlier messages.
+   * @throws {TransportError} (rejects) if a message has been refused or lost since the last
    *   flush, or the connection breaks meanwhile, or cannot be made.
    * @throws {ClosedError} (rejects) if the ganglion is closed first.
    */

@@ -361,10 +361,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   /**
    * Resolves when the server has received all earlier messages, and the stream and its bucket, if
-   * any, have stored them. This does not mean that a subscriber received them. Messages
-   * lost with an earlier connection are counted as `unconfirmed`, and fail the call only if a pause
-   * of this process is the cause.
-   * @throws {TransportError} (rejects) if a message has been refused since the last flush, or the
+   * any, have stored them. This does not mean that a subscriber received them.
+   * @throws {TransportError} (rejects) if a message has been refused or lost since the last flush, or the
    *   connection breaks meanwhile, or cannot be made.
    * @throws {ClosedError} (rejects) if the ganglion is closed first.
    */
@@ -481,7 +479,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   ): Wait {
     this.#traces.capture(impulse);
     this.#refusals.transmittedCount += 1;
-    if (synapse.neuron?.isKept !== true) this.#pauses.offered();
+    if (synapse.neuron?.isKept !== true) this.#pauses.offered(impulse, this.#stream !== undefined);
     this.#control.messageOffered(synapse.topic, impulse);
     const paced = this.#core?.offered(synapse, impulse, patience);
     // A stream does not store requests and replies.

@@ -1,4 +1,5 @@
-/** The `PauseGuard` of the one connection to a broker. */
+/** The `PauseGuard` of the one connection to a broker. It also reports other broken connections to `flush`. */
+import type { Impulse } from "../../core/impulse.ts";
 import { atTickEnd } from "../../io/after-microtasks.ts";
 import { PauseGuard } from "./pause-guard.ts";
 
@@ -19,6 +20,9 @@ export class BrokerGuard {
   readonly #guard: PauseGuard<BrokerLink>;
   #isWriteScheduled = false;
   #hasWrittenAfterPause = false;
+  /** How many plain messages this program has sent, and how many of them a flush has confirmed. */
+  #ownCount = 0;
+  #flushedCount = 0;
 
   /** @param probed Called when `isProbing` has become false. */
   constructor(link: BrokerLink, heartbeatMs: number | undefined, probed: () => void) {
@@ -45,11 +49,18 @@ export class BrokerGuard {
   disconnected(remote: string, unconfirmedCount: number): void {
     const wasSuspect = this.#guard.ended(this.#link);
     if (wasSuspect && this.#hasWrittenAfterPause && unconfirmedCount > 0) this.#guard.lost(remote);
+    else if (!wasSuspect && this.#ownCount > this.#flushedCount && unconfirmedCount > 0)
+      this.#guard.lost(remote, false);
     this.#hasWrittenAfterPause = false;
   }
 
-  /** Call it for each message that is not kept. It is written at the end of this event-loop tick. */
-  offered(): void {
+  /**
+   * Call it for each message that is not kept. It is written at the end of this event-loop tick.
+   * @param isRepeated True if the next connection sends it again.
+   */
+  offered({ source, call }: Impulse, isRepeated = false): void {
+    // A lost request or reply fails its `ask`.
+    if (source === undefined && call === undefined && !isRepeated) this.#ownCount += 1;
     if (this.#isWriteScheduled) return;
     this.#isWriteScheduled = true;
     atTickEnd(this.#written);
@@ -63,6 +74,10 @@ export class BrokerGuard {
 
   /** See `PauseGuard.flush`. */
   flush(flushed: () => Promise<void>): Promise<void> {
-    return this.#guard.flush(flushed);
+    const count = this.#ownCount;
+    return this.#guard.flush(async () => {
+      await flushed();
+      this.#flushedCount = Math.max(this.#flushedCount, count);
+    });
   }
 }

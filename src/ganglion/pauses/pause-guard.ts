@@ -95,15 +95,16 @@ export class PauseGuard<Link> {
   }
 
   /** Makes the pending flushes reject, or else the next one. */
-  lost(remote: string): void {
-    this.#lastLoss = this.#unreportedLoss = new TransportError(
-      `the connection to ${remote} ended while this process was blocked or paused, so messages since ` +
-        `the last flush may be lost; ${pauseRemedy}`,
-      { details: { remote } },
-    );
+  lost(remote: string, isByPause = true): void {
+    const lost = "so messages since the last flush may be lost";
+    const how = isByPause
+      ? `ended while this process was blocked or paused, ${lost}; ${pauseRemedy}`
+      : `broke, ${lost}`;
+    const message = `the connection to ${remote} ${how}`;
+    this.#lastLoss = this.#unreportedLoss = new TransportError(message, { details: { remote } });
   }
 
-  /** Runs a flush. @throws {TransportError} (rejects) if a pause has cost a message since the last one. */
+  /** Runs a flush. @throws {TransportError} (rejects) if `lost` was called since the last one. */
   async flush(flushed: () => Promise<void>): Promise<void> {
     this.check();
     const unreported = this.#unreportedLoss;

@@ -84,6 +84,18 @@ test.each([0, 1])(
   },
 );
 
+test.each([0, 1])("at QoS %i, one later flush reports what a crash has cost", async (qos) => {
+  const broker = await startMosquitto();
+  const { plexus, ganglion } = await join(broker.url, { qos });
+  broker.pause();
+  await plexus.transmit(Count, 1);
+  await broker.stop();
+  await expect.poll(() => ganglion.stats().dropped.unconfirmed).toBe(1);
+  await broker.restart();
+  await expect(plexus.flush()).rejects.toThrow("since the last flush may be lost");
+  await plexus.flush();
+});
+
 test("a frozen broker is noticed, and the queue stays bounded", async () => {
   const broker = await startMosquitto();
   const { plexus, incidents } = await join(broker.url, {

@@ -152,6 +152,8 @@ test("messages that a killed server had not confirmed are counted", async () => 
   expect(unconfirmed).toBeGreaterThanOrEqual(7);
   expect(unconfirmed).toBeLessThanOrEqual(9);
   expect(incidents.find(({ reason }) => reason === "unconfirmed")?.count).toBe(unconfirmed);
+  await expect(ganglion.flush()).rejects.toThrow("since the last flush may be lost");
+  await ganglion.flush();
 });
 
 test("if a server is unreachable or shuts down, another one is used", async () => {
