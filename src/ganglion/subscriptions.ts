@@ -1,5 +1,6 @@
 /** Tracks the reactants of one ganglion, from `react` until `unsubscribe` or `close`. */
 
+import { roles } from "../core/delivery.ts";
 import { closeWithin } from "../core/linger.ts";
 import type { Receptor } from "../core/receptor.ts";
 import { Registration, type Subscription } from "../core/subscription.ts";
@@ -12,8 +13,8 @@ import type { SynapseTable } from "./synapse-table.ts";
 export interface SubscriptionsOwner {
   /** Called when a topic or pattern gets its first reactant, or loses its last. */
   interestChanged(target: TopicPattern, wanted: boolean): void;
-  /** Called with the new number of reactants of a topic or pattern. */
-  counted(target: TopicPattern, count: number): void;
+  /** Called with the new number of reactants of a topic or pattern, and whether all are states. */
+  counted(target: TopicPattern, count: number, forStates: boolean): void;
   /** Resolves when senders know of the subscription; see `Subscription.ready`. */
   inEffect(target: TopicPattern): Promise<void>;
   /** Called when a reactant for this topic or pattern was added or removed. */
@@ -26,6 +27,7 @@ export class Subscriptions<S extends Synapse> {
   readonly #owner: SubscriptionsOwner;
   readonly #open = new Map<Registration, Receptor>();
   readonly #countByTarget = new Map<TopicPattern, number>();
+  readonly #stateCountByTopic = new Map<string, number>();
   /** The error for senders that are still blocked when the ganglion closes. */
   #end: ClosedError | undefined;
 
@@ -76,12 +78,12 @@ export class Subscriptions<S extends Synapse> {
     signal: AbortSignal | undefined,
     remove: () => void,
   ): Subscription {
-    this.#count(target, 1);
+    this.#count(target, receptor, 1);
     const registration: Registration = new Registration(
       () => {
         this.#open.delete(registration);
         remove();
-        this.#count(target, -1);
+        this.#count(target, receptor, -1);
         this.#owner.changed(target);
         receptor.close(this.#end);
       },
@@ -93,11 +95,17 @@ export class Subscriptions<S extends Synapse> {
     return registration;
   }
 
-  #count(target: TopicPattern, change: 1 | -1): void {
-    const count = (this.#countByTarget.get(target) ?? 0) + change;
-    if (count === 0) this.#countByTarget.delete(target);
-    else this.#countByTarget.set(target, count);
+  #count(target: TopicPattern, { role }: Receptor, change: 1 | -1): void {
+    const count = addTo(this.#countByTarget, target, change);
+    const stateCount = addTo(this.#stateCountByTopic, target, role === roles.state ? change : 0);
     if (count === (change === 1 ? 1 : 0)) this.#owner.interestChanged(target, change === 1);
-    this.#owner.counted(target, count);
+    this.#owner.counted(target, count, count === stateCount);
   }
+}
+
+function addTo(counts: Map<string, number>, key: string, change: number): number {
+  const count = (counts.get(key) ?? 0) + change;
+  if (count === 0) counts.delete(key);
+  else counts.set(key, count);
+  return count;
 }

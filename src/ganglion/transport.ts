@@ -66,6 +66,8 @@ export abstract class TransportGanglion<
   /** True once it has sent a schema that it repeats only for a new reader. */
   #sendsSchemasOnce = false;
   readonly #wantedByPlexus = new TopicSet();
+  /** Those of its topics that only states read. They arrive through `subscribeState`. */
+  readonly #wantedForStates = new Set<string>();
   readonly #backlogs = new TopicBacklogs<S>((synapse, impulse) => this.#receive(synapse, impulse));
   readonly #unsent = new UnsentMessages({
     queuedTopics: () =>
@@ -390,12 +392,15 @@ export abstract class TransportGanglion<
     for (const synapse of this.synapses.values()) synapse.entry = undefined;
   }
 
-  protected override junctionWants(target: TopicPattern, wanted: boolean): void {
+  protected override junctionWants(target: TopicPattern, wanted: boolean, forStates = false): void {
+    const wasForStates = this.#wantedForStates.delete(target);
+    const wasSubscribed = this.#wantedByPlexus.hasExactly(target) && !wasForStates;
+    if (forStates) this.#wantedForStates.add(target);
     if (wanted) this.#wantedByPlexus.add(target);
     else this.#wantedByPlexus.delete(target);
     for (const synapse of this.synapses.matching(target)) {
       synapse.isWantedByPlexus = this.#wantedByPlexus.has(synapse.topic);
     }
-    this.interestChanged(target, wanted);
+    if (wasSubscribed !== (wanted && !forStates)) this.interestChanged(target, !wasSubscribed);
   }
 }

@@ -18,6 +18,8 @@ const adapted: Holder = {};
 export class AttachedGanglia {
   readonly #plexus: Junction & Ganglion;
   readonly #interest = new Interest();
+  /** The part of the interest that only states have. */
+  readonly #ofStates = new Interest();
   #all: readonly AttachedGanglion[] = [];
   /** The routes found since the last `regroup`. Topics with equal routes share them. */
   #routes: Routes[] = [];
@@ -124,8 +126,9 @@ export class AttachedGanglia {
   /**
    * Adds or removes the interest of `holder` in `target`, and updates all ganglia and the parent.
    */
-  setInterest(target: TopicPattern, holder: Holder, wanted: boolean): void {
-    if (!this.#interest.set(target, holder, wanted)) return;
+  setInterest(target: TopicPattern, holder: Holder, wanted: boolean, forStates = false): void {
+    const hasNewRole = this.#ofStates.set(target, holder, wanted && forStates);
+    if (!this.#interest.set(target, holder, wanted) && !hasNewRole) return;
     for (const attached of this.#all) this.#updateSubscription(target, attached);
     this.#updateParent(target);
     this.subscribersChanged(target);
@@ -242,14 +245,16 @@ export class AttachedGanglia {
 
   #updateSubscription(target: TopicPattern, attached: AttachedGanglion): void {
     const isWanted = this.#interest.isWantedByOthers(target, attached);
-    attached.setSubscribed(target, isWanted && mayDeliver(attached, target));
+    const forStates = this.#interest.areOthersIn(this.#ofStates, target, attached);
+    attached.setSubscribed(target, isWanted && mayDeliver(attached, target), forStates);
   }
 
   #updateParent(target: TopicPattern): void {
     const parent = this.#parent;
     if (parent === undefined) return;
     const wanted = this.#interest.isWantedByOthers(target, parent);
-    parent.wantedBelow(this.#plexus, target, wanted);
+    const forStates = this.#interest.areOthersIn(this.#ofStates, target, parent);
+    parent.wantedBelow(this.#plexus, target, wanted, forStates);
   }
 }
 

@@ -24,7 +24,7 @@ export class AttachedGanglion {
   isOfPureBridge = false;
   #attachment: Attachment | undefined;
   readonly #junction: Junction;
-  readonly #wanted = new Set<TopicPattern>();
+  readonly #wanted = new Map<TopicPattern, "all" | "states">();
   // True from the failure of a waiting message until another message is queued.
   #stalled = false;
 
@@ -66,17 +66,19 @@ export class AttachedGanglion {
 
   /** Detaches the ganglion, without closing it. */
   detach(): void {
-    for (const target of this.#wanted) this.setSubscribed(target, false);
+    for (const target of this.#wanted.keys()) this.setSubscribed(target, false);
     this.#attachment?.detach();
   }
 
   /** Subscribes to `target` on the ganglion, or unsubscribes, if that is a change. */
-  setSubscribed(target: TopicPattern, wanted: boolean): void {
+  setSubscribed(target: TopicPattern, wanted: boolean, forStates = false): void {
     // During `attach` there is no attachment yet; `AttachedGanglia.add` subscribes afterwards.
-    if (this.#attachment === undefined || wanted === this.#wanted.has(target)) return;
+    if (this.#attachment === undefined) return;
+    const readers = forStates && this.#attachment.separatesStates === true ? "states" : "all";
+    if (this.#wanted.get(target) === (wanted ? readers : undefined)) return;
     if (wanted) {
-      this.#wanted.add(target);
-      this.#attachment.want(target);
+      this.#wanted.set(target, readers);
+      this.#attachment.want(target, readers === "states");
     } else {
       this.#wanted.delete(target);
       this.#attachment.unwant(target);

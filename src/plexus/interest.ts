@@ -29,6 +29,15 @@ export class Interest {
     return holders.some((each) => each !== holder);
   }
 
+  /** Whether other holders subscribe to the topic, and all of them do so in `other` too. */
+  areOthersIn(other: Interest, topic: string, holder: Holder): boolean {
+    const theirs = other.#topics.get(topic);
+    if (theirs === undefined || !other.isWantedByOthers(topic, holder)) return false;
+    return (this.#topics.get(topic) ?? []).every(
+      (each) => each === holder || theirs.includes(each),
+    );
+  }
+
   /** Whether any holder subscribes to exactly this topic or pattern. */
   hasExact(target: TopicPattern): boolean {
     return this.#mapFor(target).has(target);

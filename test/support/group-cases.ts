@@ -147,6 +147,35 @@ function testOwnJobs(start: StartBroker): void {
 }
 
 function testStates(start: StartBroker): void {
+  test.each(["the member", "a nested plexus", "the enclosing plexus"])(
+    "a member takes a share only while it has a handler beside the state, in %s",
+    async (where) => {
+      const open = await start();
+      const [sender, member] = [plexusOf(open()), plexusOf(open("workers"))];
+      const reader = where === "the member" ? member : plexusOf();
+      if (where === "a nested plexus") member.infuse(reader);
+      if (where === "the enclosing plexus") reader.infuse(member);
+      const worked = await valuesAt(plexusOf(open("workers")), Mode);
+      const state = reader.state(Mode);
+      await Promise.all([state.ready, reader.react(Mode, () => {}, { kept: true }).ready]);
+      await send(sender, 40, Mode);
+      await expect.poll(() => [worked, state.entry()?.value]).toEqual([numbers(40), 39]);
+
+      const own: number[] = [];
+      const handler = reader.react(Mode, (mode) => void own.push(mode));
+      await handler.ready;
+      await send(sender, 40, Mode);
+      await expect.poll(() => sorted(own, worked.slice(40))).toEqual(numbers(40));
+      expect(own.length).toBeGreaterThan(0);
+
+      handler.unsubscribe();
+      await settle(member);
+      worked.length = 0;
+      await send(sender, 41, Mode);
+      await expect.poll(() => [worked, state.entry()?.value]).toEqual([numbers(41), 40]);
+    },
+  );
+
   test.each(["a member", "another program"])(
     "each member's state gets every change by %s, while the handlers share them",
     async (who) => {

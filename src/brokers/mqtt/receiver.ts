@@ -75,6 +75,8 @@ export class MqttReceiver {
   readonly #forStates = new Map<string, Ungrouped>();
   /** The subscriptions in the group. */
   readonly #grouped = new Set<TopicSubscriber>();
+  /** The topics whose states have joined the group, because the broker permits nothing else. */
+  readonly #deniedStates = new Set<string>();
   #hasLeft = false;
 
   constructor(parts: ReceiverParts) {
@@ -140,6 +142,7 @@ export class MqttReceiver {
     return () => {
       if (--ungrouped.userCount > 0) return;
       byTopic.delete(topic);
+      if (byTopic === this.#forStates && this.#deniedStates.delete(topic)) this.unwant(topic);
       void this.#remove(ungrouped.subscriber);
     };
   }
@@ -188,9 +191,14 @@ export class MqttReceiver {
         subscriber.isInEffect = true;
         subscriber.refusal = refusal;
         // Without their own subscription, the states get the member's share, and snapshots.
-        if (refusal === undefined || isForStates) return;
-        this.#subscriptions.denied(target);
-        this.#parts.refused(target, refusal);
+        if (refusal === undefined) return;
+        if (!isForStates) {
+          this.#subscriptions.denied(target);
+          this.#parts.refused(target, refusal);
+        } else if (!this.#deniedStates.has(target)) {
+          this.#deniedStates.add(target);
+          this.want(target);
+        }
       },
     };
     if (group !== undefined) {

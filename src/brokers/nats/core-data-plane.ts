@@ -66,6 +66,8 @@ export class CoreDataPlane implements DataPlane {
   readonly #forStates = new Map<string, UngroupedSubscription>();
   /** The subscriptions in the queue group. */
   readonly #grouped = new Set<NatsSubscription>();
+  /** The topics whose states have joined the group, because the server permits nothing else. */
+  readonly #deniedStates = new Set<string>();
   #hasLeft = false;
 
   /** @param group The queue group. */
@@ -201,7 +203,7 @@ export class CoreDataPlane implements DataPlane {
 
   #subscribeState(topic: string): Subscription {
     const end = this.#useUngrouped(this.#forStates, topic);
-    return new Registration(end, () => this.#link.flushed().catch(() => {}));
+    return new Registration(end, () => this.inEffect().catch(() => {}));
   }
 
   /** @returns A function that ends the use. */
@@ -214,6 +216,7 @@ export class CoreDataPlane implements DataPlane {
       ungrouped.userCount -= 1;
       if (ungrouped.userCount > 0) return;
       byTopic.delete(topic);
+      if (byTopic === this.#forStates && this.#deniedStates.delete(topic)) this.unwant(topic);
       void this.#link.unsubscribe(ungrouped.subscription);
     };
   }
@@ -245,6 +248,10 @@ export class CoreDataPlane implements DataPlane {
       isOptional,
       takesShortMessages: true,
       denied: () => {
+        if (isOptional && !this.#deniedStates.has(target)) {
+          this.#deniedStates.add(target);
+          this.want(target);
+        }
         this.#subscriptions.denied(target);
         if (isPattern(target)) this.#owner.patternRefused();
       },
@@ -360,25 +367,26 @@ export class CoreDataPlane implements DataPlane {
       : arrival;
   }
 
-  /** A refused pattern starts further subscriptions. */
+  /** Each of these denials starts further subscriptions. */
+  get #deniedCount(): number {
+    return this.#subscriptions.deniedCount + this.#deniedStates.size;
+  }
+
   async inEffect(): Promise<void> {
     let deniedCount: number;
     do {
-      deniedCount = this.#subscriptions.deniedCount;
+      deniedCount = this.#deniedCount;
       await this.#link.flushed();
       // The library reports each denial that preceded the PONG in a later microtask.
       await afterMicrotasks();
-    } while (deniedCount !== this.#subscriptions.deniedCount);
+    } while (deniedCount !== this.#deniedCount);
   }
 
   refusalOf(target: TopicPattern): Error | undefined {
     return this.#subscriptions.firstFor(target)?.refusal;
   }
 
-  /**
-   * Does not report messages that were in flight when a connection broke: they were counted as
-   * `unconfirmed`. Resolves immediately while disconnected.
-   */
+  /** Resolves immediately while disconnected. The `BrokerGuard` reports what a broken connection has cost. */
   async flushed(): Promise<void> {
     if (!this.#link.isConnected) return;
     await this.#link.flushed();

@@ -619,10 +619,16 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     return this.#dataPlane.subscribeState;
   }
 
-  protected override junctionWants(target: TopicPattern, wanted: boolean): void {
+  /** @internal */
+  protected override get separatesStates(): boolean {
+    return this.#core?.subscribeState !== undefined;
+  }
+
+  protected override junctionWants(target: TopicPattern, wanted: boolean, forStates = false): void {
     // Subscriptions are reference-counted, so a suspended one must be resumed before it ends.
     this.#calls.direct?.replicaOf(target)?.subscribe();
-    super.junctionWants(target, wanted);
+    if (forStates) this.#control.bridged.reads(target);
+    super.junctionWants(target, wanted, forStates);
   }
 
   protected override interestChanged(target: TopicPattern, wanted: boolean): void {

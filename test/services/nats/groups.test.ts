@@ -41,8 +41,11 @@ test("a state gets the member's share if the server permits its topic only in th
   const member = openPlexus({ ganglia: [ganglion] });
   const mode = member.state(Mode);
   await mode.ready;
+  const sender = (await connect(server)).ganglion;
+  await sender.transmit(Mode, 6);
+  await expect.poll(() => mode.entry()?.value).toBe(6);
   await member.react(Mode, () => {}).ready;
-  await (await connect(server)).ganglion.transmit(Mode, 7);
+  await sender.transmit(Mode, 7);
   await expect.poll(() => mode.entry()?.value).toBe(7);
   // This user may not subscribe to the control subjects either.
   expect(incidents).toMatchObject([{ message: expect.stringContaining(`to $plexo.${Mode.name}`) }]);
