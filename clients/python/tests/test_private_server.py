@@ -10,7 +10,7 @@ import time
 
 import pytest
 from brewery import A, Reading
-from support import MAIN, until
+from support import MAIN, free_port, until
 
 from plexo_connect import Neuron, RefusedError, TransportError, connect
 
@@ -82,6 +82,23 @@ async def test_a_message_that_the_child_leaves_behind_is_an_error(types):
     with pytest.raises(TransportError, match=f"may be lost.*{types.heat.topic}"):
         async with connect("pair://127.0.0.1:0?bind") as script:
             await script.transmit(types.heat, A)
+
+
+async def test_a_message_that_has_left_but_is_unconfirmed_is_an_error(types, child_pid):
+    url = f"pair://127.0.0.1:{free_port()}"
+    async with connect(f"{url}?bind") as peer:
+        peer_pid, got = child_pid(), []
+        await peer.react(types.heat, got.append).ready()
+        script = await connect(url)
+        try:
+            await script.transmit(types.heat, A)
+            await until(lambda: got)
+            os.kill(peer_pid, signal.SIGSTOP)
+            await script.transmit(types.heat, A)
+            with pytest.raises(TransportError, match=r"may be lost.*may not have arrived"):
+                await script.close()
+        finally:
+            os.kill(peer_pid, signal.SIGCONT)
 
 
 @pytest.mark.usefixtures("child_pid")

@@ -6,7 +6,9 @@ import { isReserved } from "../../../plexus/control/reserved-topics.ts";
 export function watchLosses(plexus: Plexus, ending: AbortSignal): () => boolean {
   let hasLost = false;
   plexus.on("incident", ({ kind, reason, topic }) => {
-    if (kind !== "dropped" || topic === undefined || isReserved(topic)) return;
+    // A connection counts its unconfirmed messages without their topics.
+    const isOfProgram = topic === undefined ? reason === "unconfirmed" : !isReserved(topic);
+    if (kind !== "dropped" || !isOfProgram) return;
     // Before the end, these reasons also stand for a subscriber that has left.
     const isLeftBehind = ending.aborted && (reason === "closed" || reason === "unconfirmed");
     hasLost ||= isLeftBehind || reason === "refused" || reason === "unsendable";
