@@ -57,8 +57,8 @@ export interface Talk {
   readonly isDirected?: boolean;
   /** @internal True if this plexus may not publish the topic here, so that its values must not pass either. */
   refuses?(topic: string): boolean;
-  /** @internal Rejects if a broker denies the topic's messages so far. Undefined if no denial is expected. */
-  verdictOn?(topic: string): Wait;
+  /** @internal Rejects if a broker denies the topic's messages so far, or a withdrawal. Undefined if no denial is expected. */
+  verdictOn?(topic: string, isWithdrawal?: boolean): Wait;
   /** @internal Like `attend`, for a transport that has subjects for each direction. */
   attendAs?(topic: string, role: "sender" | "subscriber", wanted: boolean): void;
   /** True while reading from peers is paused because a local reactant is slow. */

@@ -427,18 +427,22 @@ export class BrokeredControl implements Talk {
   }
 
   /** @internal */
-  verdictOn(topic: string): Wait {
-    const isInDoubt = this.mayRestrictReaders && !this.#permittedTopics.has(topic);
+  verdictOn(topic: string, isWithdrawal = false): Wait {
+    // A withdrawal is a control message, which has its own permission.
+    const isInDoubt =
+      this.mayRestrictReaders && (isWithdrawal || !this.#permittedTopics.has(topic));
     if (!isInDoubt || !this.#link.isConnected) return undefined;
     this.#nextSent ??= this.#sent();
     return this.#nextSent.then(() => {
-      if (!this.#refusedTopics.has(topic)) {
-        if (this.#link.isConnected) evictOldest(this.#permittedTopics.add(topic), topicsMax);
+      if (!(isWithdrawal ? this.refuses(topic) : this.#refusedTopics.has(topic))) {
+        if (this.#link.isConnected && !isWithdrawal)
+          evictOldest(this.#permittedTopics.add(topic), topicsMax);
         return;
       }
       const { server } = this.#link.names;
+      const what = isWithdrawal ? "withdrawals" : "messages";
       throw new TransportError(
-        `${server} denies messages of ${topic}; see docs/permissions.md for what the login needs`,
+        `${server} denies ${what} of ${topic}; see docs/permissions.md for what the login needs`,
         { details: { topic } },
       );
     });
