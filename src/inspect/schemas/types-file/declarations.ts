@@ -1,6 +1,6 @@
 /** Collects and prints the type declarations of the generated file, for schemas of any notation. */
 import { Depth } from "./depth-limit.ts";
-import { columnsMax, commentOf, keyOf } from "./escape.ts";
+import { columnsMax, commentOf, keyOf, quoted } from "./escape.ts";
 import { camelJoin, capitalize, type Names } from "./identifiers.ts";
 
 /** A type as the members of a union, each a one-line expression. An empty list is `never`. */
@@ -15,6 +15,8 @@ export interface Member {
   readonly name: string;
   readonly type: TypeUnion;
   readonly isOptional: boolean;
+  /** True if it can be a key although it is optional, because no codec adds or converts it. */
+  readonly mayBeKey?: boolean;
   readonly comment?: string | undefined;
 }
 
@@ -72,25 +74,32 @@ export class Declarations {
 
   /** Whether every value of the named type is known to have this member, as a string. */
   hasStringMember(name: string, member: string): boolean {
-    return this.#hasMember(name, member, (choice) => stringType.test(choice));
+    return this.#hasMember(name, member, (choice) => stringType.test(choice), false);
   }
 
-  /** Like `hasStringMember`, but the member may also be a number. */
-  hasKeyMember(name: string, member: string): boolean {
-    return this.#hasMember(
-      name,
-      member,
-      (choice) => choice === "number" || choice === "bigint" || stringType.test(choice),
-    );
+  /** The expression that names a string or number member as a key; undefined if it cannot be one. */
+  keyFieldOf(name: string, member: string): string | undefined {
+    const fits = (choice: string): boolean =>
+      choice === "number" || choice === "bigint" || stringType.test(choice);
+    if (this.#hasMember(name, member, fits, false)) return quoted(member);
+    // `KeyField` omits optional members. A value without its key is refused at run time.
+    return this.#hasMember(name, member, fits, true) ? `${quoted(member)} as never` : undefined;
   }
 
-  #hasMember(name: string, member: string, fits: (choice: string) => boolean): boolean {
+  #hasMember(
+    name: string,
+    member: string,
+    fits: (choice: string) => boolean,
+    allowsUnsetKey: boolean,
+  ): boolean {
     const choices = this.#choicesOf([name]);
     return (
       choices.length > 0 &&
       choices.every((choice) => {
         const found = this.#objects.get(choice)?.find((each) => each.name === member);
-        return found?.isOptional === false && this.#choicesOf(found.type).every(fits);
+        if (found === undefined) return false;
+        const isPresent = !found.isOptional || (allowsUnsetKey && found.mayBeKey === true);
+        return isPresent && this.#choicesOf(found.type).every(fits);
       })
     );
   }

@@ -58,6 +58,7 @@ export class ProtobufTypes {
       name: field.localName,
       type: this.#typeOf(field),
       isOptional: fieldKind === "message" || (isSingle && presence === explicit),
+      mayBeKey: true,
       comment: field.enum === undefined ? undefined : symbolsOf(field.enum),
     };
   }

@@ -71,8 +71,8 @@ class TypesFile {
   readonly #packages = new Set<string>();
   /** The constants of neurons, by topic. A topic that needs a codec from the user has none. */
   readonly #neurons = new Map<string, string>();
-  /** The request topics whose declared type has their key field. */
-  readonly #withKeyField = new Set<string>();
+  /** The option `key` of each request topic whose declared type has its key field. */
+  readonly #requestKeys = new Map<string, string>();
   readonly #options: TypesFileOptions;
   /** The local name of the class `Question`, once it is imported. */
   #questionClass: string | undefined;
@@ -131,11 +131,12 @@ class TypesFile {
     });
     for (const each of plan.packages ?? []) this.#packages.add(each);
     const field = topic.requestKeyField;
-    if (
-      field !== undefined &&
-      (declarations.isUnknown(name) || declarations.hasKeyMember(name, field))
-    )
-      this.#withKeyField.add(topic.name);
+    if (field !== undefined) {
+      const key = declarations.isUnknown(name)
+        ? quoted(field)
+        : declarations.keyFieldOf(name, field);
+      if (key !== undefined) this.#requestKeys.set(topic.name, key);
+    }
     const keep = keepOptionOf(topic.kept, { name, declarations });
     return [...declarations.texts, ...this.#neuronOf(topic, name, plan, keep)].join("\n\n");
   }
@@ -161,7 +162,8 @@ class TypesFile {
 
   /** Returns a question for each reply topic of a request type. */
   #questionsOf({ name: topic, answerTopics, requestKeyField: field }: Topic): readonly string[] {
-    const options = field === undefined ? [] : [`{ key: ${quoted(field)} }`];
+    const key = this.#requestKeys.get(topic);
+    const options = field === undefined ? [] : [`{ key: ${key ?? quoted(field)} }`];
     const keyNotes = options.map((each) => `Its responders use the options \`${each}\`.`);
     const asked = this.#neurons.get(topic);
     return answerTopics.map((answerTopic) => {
@@ -177,7 +179,7 @@ class TypesFile {
       const name = this.#names.take(`${asked}Question`);
       const start = `export const ${name}: ${type}<${asked}, ${answered}> = new ${type}`;
       // The responder's codec may add or convert the field, so that the option would not compile.
-      const hasKey = this.#withKeyField.has(topic);
+      const hasKey = key !== undefined;
       const args = [asked, answered, ...(hasKey ? options : [])];
       return [...commentOf(hasKey ? [note] : [note, ...keyNotes]), call(start, args, "")].join(
         "\n",
@@ -321,7 +323,6 @@ function keyFunctionOf(
     return `(value) => (value as { ${keyOf(field)}: string })${member}`;
   }
   // The sender's codec may add or convert the field, so that the schema has no such key.
-  if (!declarations.hasKeyMember(name, field)) return undefined;
-  if (!declarations.hasStringMember(name, field)) return quoted(field);
+  if (!declarations.hasStringMember(name, field)) return declarations.keyFieldOf(name, field);
   return isPlainVariable(field) ? `({ ${field} }) => ${field}` : `(value) => value${member}`;
 }
