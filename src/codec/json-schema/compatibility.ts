@@ -4,6 +4,7 @@ import { pointerOf } from "../data/validation-error.ts";
 import type { Obstacle } from "../schema.ts";
 import { isSameData } from "./deep-equal.ts";
 import { comparableFormOf, hasHint } from "./hints.ts";
+import { type Int64, int64Obstacles } from "./int64.ts";
 import { limitObstacles } from "./limits.ts";
 import {
   elementAt,
@@ -50,6 +51,7 @@ const depthMax = 500;
 export class Comparison {
   readonly #reader: Part;
   readonly #writer: Part;
+  readonly #changedInt64: Int64 | undefined;
   #depth = 0;
   #checkCount = 0;
   /** Pairs that were or are being compared. A recursive type returns to them. */
@@ -57,7 +59,9 @@ export class Comparison {
   /** The same pairs in the order of comparison. */
   readonly #seenInOrder: string[] = [];
 
-  constructor(reader: Part, writer: Part) {
+  /** @param changedInt64 The reader's option `int64`, if the writer's differs. */
+  constructor(reader: Part, writer: Part, changedInt64?: Int64) {
+    this.#changedInt64 = changedInt64;
     this.#reader = reader;
     this.#writer = writer;
   }
@@ -122,6 +126,7 @@ export class Comparison {
       ),
       ...constantObstacles(reader, variant).map(at),
       ...limitObstacles(reader, variant).map(at),
+      ...int64Obstacles(reader, variant, this.#changedInt64).map(at),
       ...(variant.type === "array" ? this.#checkElements(reader, variant, path) : []),
       ...(variant.type === "object" ? this.#checkProperties(reader, variant, path) : []),
       ...doubts(reader, variant, this.#reader).map((reason) => ({ ...at(reason), isDoubt: true })),

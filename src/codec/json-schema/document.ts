@@ -3,7 +3,7 @@ import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/sp
 import type { Schema } from "../schema.ts";
 import { omitComputedDefaults } from "./computed-defaults.ts";
 import type { BinaryValues } from "./conversion.ts";
-import { addHint, type Draft } from "./hints.ts";
+import { addHint, type Draft, hints } from "./hints.ts";
 import { libraries } from "./vendor-options.ts";
 
 const notation = "json-schema";
@@ -51,7 +51,10 @@ export function documentOf(
     const convert = (): Draft =>
       jsonSchema.input({ target, ...(libraryOptions && { libraryOptions }) });
     const definition = { ...convert() };
-    const hasPatterns = /"pattern(Properties)?":/.test(JSON.stringify(definition));
+    const text = JSON.stringify(definition);
+    const hasPatterns = /"pattern(Properties)?":/.test(text);
+    // Each bigint has this hint, but the option also changes large numbers.
+    if (binary?.int64 === "bigint" && !text.includes(hints.bigints)) addHint(definition, "bigints");
     if (libraryOptions && hasPatterns && !conversion.hasFlags) addHint(definition, "noFlags");
     if (isLenient) addHint(definition, "lenient");
     omitComputedDefaults(definition, convert);

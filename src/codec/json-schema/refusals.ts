@@ -2,7 +2,7 @@
 import { isObject } from "../../util/checks/is-object.ts";
 import type { Obstacle, Schema } from "../schema.ts";
 import { Comparison } from "./compatibility.ts";
-import { hasDefault, isSameVersion } from "./hints.ts";
+import { addHint, hasDefault, hints, isSameVersion } from "./hints.ts";
 import { isLenient } from "./meaning.ts";
 import { type Keywords, partsIn, without } from "./subschema.ts";
 
@@ -12,7 +12,14 @@ const longPattern = /^the reader has pattern ".{60,}", which/;
 export function refusalsOf(reader: Schema, writer: Schema): readonly Obstacle[] {
   if (isSameVersion(reader.text, writer.text)) return [];
   const patterns = new Set<string>();
+  const hasBigints = reader.text.includes(hints.bigints);
+  const int64 = hasBigints ? "bigint" : "auto";
+  const changedInt64 = hasBigints === writer.text.includes(hints.bigints) ? undefined : int64;
   const relaxed = parseWith(reader.text, (part) => {
+    const branches = changedInt64 === "bigint" ? partsIn(part, "anyOf") : undefined;
+    // Another branch takes the numbers that become bigints.
+    if (branches?.some((each) => isObject(each) && each["instanceOf"] === "BigInt"))
+      for (const each of branches) if (isObject(each)) addHint(each, "bigints");
     if (typeof part["pattern"] === "string") patterns.add(part["pattern"]);
     // An enum with a fallback reads new values too.
     if (!isLenient(part) || !hasDefault(part)) return part;
@@ -30,7 +37,7 @@ export function refusalsOf(reader: Schema, writer: Schema): readonly Obstacle[] 
     if (implied.length === 0) return part;
     return { ...part, allOf: [...(partsIn(part, "allOf") ?? []), ...implied] };
   });
-  return new Comparison(relaxed, explicit).obstacles().map((each) => ({
+  return new Comparison(relaxed, explicit, changedInt64).obstacles().map((each) => ({
     ...each,
     reason: each.reason.replace(longPattern, "the reader has a pattern that"),
   }));

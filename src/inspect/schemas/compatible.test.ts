@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import * as z from "zod";
 import { jsonCodec } from "../../codec/json.ts";
+import { msgpackCodec } from "../../codec/msgpack.ts";
 import { Namespace } from "../../core/namespace.ts";
 import { Neuron } from "../../core/neuron.ts";
 import { compatible } from "./compatible.ts";
@@ -43,4 +44,23 @@ test("without a schema, the result is uncertain", () => {
   const { backward, obstacles } = compatible(First, Untold);
   expect(backward).toBe(false);
   expect(obstacles).toMatchObject([{ isDoubt: true }, { isDoubt: true }]);
+});
+
+test("a reader with int64 bigint refuses the numbers beyond 32 bits of a writer without it", () => {
+  const pathsOf = (older, newer, int64: "auto" | "bigint" = "auto") =>
+    compatible(
+      new Neuron("Batch", brewery, msgpackCodec(z.object(older), { int64 })),
+      new Neuron("Batch", brewery, msgpackCodec(z.object(newer), { int64: "bigint" })),
+    ).obstacles.map(({ direction, path }) => `${direction} ${path}`);
+  const fields = { atMs: z.number(), count: z.int32(), kind: z.literal([1, 2]) };
+  const serial = z.bigint();
+  expect(pathsOf(fields, fields)).toEqual(["backward /atMs"]);
+  expect(pathsOf(fields, { ...fields, serial: serial.optional() })).toEqual(["backward /atMs"]);
+  expect(pathsOf(fields, { ...fields, serial: serial.optional() }, "bigint")).toEqual([]);
+  const coerced = { atMs: z.coerce.number().nullable() };
+  expect(pathsOf(coerced, coerced)).toEqual([]);
+  const either = { atMs: z.union([z.number(), serial]) };
+  expect(pathsOf(either, either)).not.toContain("backward /atMs");
+  // The old reader gets a small bigint as a number.
+  expect(pathsOf({ serial }, { serial })).toEqual(["forward /serial"]);
 });
