@@ -100,8 +100,6 @@ export default {
   requiredToBeDocumented: ["Class", "Interface", "TypeAlias", "Variable"],
   intentionallyNotExported: [
     "src/util/waiting/wait.ts:Wait",
-    "src/protocol/message-id.ts:Label",
-    "src/core/native-requests.ts:Requests",
     "src/core/neuron.ts:FieldCodec",
     "src/core/ganglion.ts:AnyFunction",
     "src/core/ganglion.ts:TakerOf",
@@ -125,7 +123,6 @@ export default {
     "src/codec/data/validation-steps.ts:OutputOf",
     "src/codec/data/validation-steps.ts:SameOnTheWire",
     "src/codec/json.ts:NotJson",
-    "src/core/impulse.ts:ArrivalMetadata",
     "src/devices/home-assistant/options.ts:FieldName",
     "src/devices/home-assistant/options.ts:FieldType",
     "src/devices/routes/topic-template.ts:CaptureName",
