@@ -212,7 +212,8 @@ const releaseStages = [
       "the guide's brewery works on two hosts and four firmwares, through a power cut",
     outages:
       "the log has each reading once and on time after link drops, kills and old clocks; settings and cards survive power cuts",
-    diagnosis: "`doctor` and `why` find firewalls and other causes between hosts",
+    diagnosis:
+      "`doctor` and `why` find causes between hosts, and the commands of `doctor` open each firewall",
     interfaces:
       "a multicast node returns to its peers after an outage, and awaits a named interface",
     mesh: "`mesh://` works behind firewalls and NAT, across VLANs and VPNs, and on Wi-Fi",

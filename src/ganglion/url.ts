@@ -51,8 +51,6 @@ export interface UrlListener {
   readonly address: string;
   /** True if `address` is a path. */
   readonly isPath: boolean;
-  /** True if the program listens on all addresses of its machine; `address` is then a loopback address. */
-  readonly isWildcard: boolean;
   /** True if an observer should listen in the program's place while the address is free. */
   readonly mayStandIn: boolean;
 }
@@ -260,14 +258,13 @@ export function listenAddressOf(
   url: string,
   place: string,
   portDefault: number,
-): Pick<UrlListener, "address" | "isPath" | "isWildcard"> {
+): Pick<UrlListener, "address" | "isPath"> {
   if (isIpc(url)) {
     // Unlike `decodeURIComponent`, this does not throw at a malformed escape.
     const address = new URLSearchParams(`path=${pathAsParameter(place)}`).get("path") ?? "";
-    return { address, isPath: true, isWildcard: false };
+    return { address, isPath: true };
   }
-  const host = connectable(place);
-  return { address: withPort(host, portDefault), isPath: false, isWildcard: host !== place };
+  return { address: withPort(connectable(place), portDefault), isPath: false };
 }
 
 /** Adds the default port to `HOST` or `HOST:PORT`. */

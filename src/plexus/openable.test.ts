@@ -9,10 +9,10 @@ test("an unknown scheme has no traits", () => {
 test.each([
   ["pair://hall:5580", undefined],
   ["pair://hall:5580?bind=false", undefined],
-  ["PAIR://*:5581?bind", { address: "127.0.0.1:5581", isWildcard: true, mayStandIn: true }],
+  ["PAIR://*:5581?bind", { address: "127.0.0.1:5581", mayStandIn: true }],
   ["pair+ipc://a%20b.sock?bind", { address: "a b.sock", isPath: true }],
   ["pubsub://?peers=hall:5570", undefined],
-  ["pubsub://hall", { address: "hall:5570", isWildcard: false, mayStandIn: false }],
+  ["pubsub://hall", { address: "hall:5570", mayStandIn: false }],
   [
     "pubsub://[::]:1?peers=a:2",
     { url: "pubsub://?peers=a:2,[::1]:1", peersUrl: "pubsub://?peers=a:2" },

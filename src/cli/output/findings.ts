@@ -8,6 +8,8 @@ export interface Entry {
   readonly text: string;
   readonly evidence?: string | undefined;
   readonly remedy?: string | undefined;
+  /** The commands that `remedy` contains, in order. */
+  readonly commands?: readonly string[];
 }
 
 export interface TerminalFormat {
@@ -27,7 +29,8 @@ export function formatFindings(entries: readonly Entry[], format: TerminalFormat
   return sorted.map((each) => entryOf(each, format)).join("\n");
 }
 
-function entryOf({ state, text, evidence, remedy }: Entry, format: TerminalFormat): string {
+function entryOf(entry: Entry, format: TerminalFormat): string {
+  const { state, text, evidence, remedy, commands = [] } = entry;
   const label = state.padEnd(indent);
   const shown = format.hasColor
     ? util.styleText(colors[state], label, { validateStream: false })
@@ -35,11 +38,21 @@ function entryOf({ state, text, evidence, remedy }: Entry, format: TerminalForma
   // On a terminal, findings that are ok need no evidence.
   const details = state === "ok" ? [] : [evidence, remedy && `→ ${remedy}`];
   const lines = [text, ...details.filter((each) => each !== undefined)].flatMap((each) => {
-    // A final command stays on one line, so that it can be copied.
-    const [prose = "", ...command] = onOneLine(each).split(/(?<=use:) (?=npx plexo )/);
-    return [...wrapped(prose, format.columns - indent), ...command];
+    const suggested = /(?<=use: )npx plexo .*/.exec(onOneLine(each)) ?? [];
+    return linesOf(onOneLine(each), [...commands, ...suggested], format.columns - indent);
   });
   return lines.map((line, index) => (index === 0 ? shown : " ".repeat(indent)) + line).join("\n");
+}
+
+/** Gives each command a line of its own, because half a command does something else when it is pasted. */
+function linesOf(text: string, commands: readonly string[], width: number): readonly string[] {
+  if (text === "") return [];
+  const command = commands.find((each) => text.includes(each));
+  if (command === undefined) return wrapped(text, width);
+  const start = text.indexOf(command);
+  const before = text.slice(0, start).trimEnd();
+  const after = text.slice(start + command.length).replace(/^; /, "");
+  return [...linesOf(before, [], width), command, ...linesOf(after, commands, width)];
 }
 
 /**

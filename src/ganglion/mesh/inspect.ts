@@ -96,8 +96,3 @@ export function meshPlaceOf(url: string): MeshPlace | undefined {
     publicAddresses: covered.filter((each) => !used.includes(each)).map(({ address }) => address),
   };
 }
-
-/** Where the beacons of the interface with this address go. */
-export function broadcastAddressesOf(address: string): readonly string[] {
-  return new MeshInterfaces(address, true).broadcastAddresses.filter((each) => !isLoopback(each));
-}

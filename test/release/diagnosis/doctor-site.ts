@@ -12,28 +12,39 @@ import type { Finding } from "../../../src/cli/commands/doctor/finding.ts";
 import { type Host, Lan } from "../../services/interop/epgm/lan.ts";
 import { run } from "../../support/set-up/process.ts";
 
-/** What is sent: a datagram to the first control group, to a type's group or to the host, or a TCP connection. */
-export type Probe = "control" | "type" | "unicast" | "tcp";
+/** Where each probe goes. Without a group, it goes to the host. */
+const probes = {
+  control: { udp: 5560, group: "239.255.0.1" },
+  type: { udp: 5560, group: "239.255.77.7" },
+  unicast: { udp: 5560 },
+  beacon: { udp: 5599 },
+  firstMeshPort: { tcp: 5600 },
+  lastMeshPort: { tcp: 5663 },
+  tcp: { tcp: 5570 },
+  otherPort: { tcp: 5664 },
+} as const;
+
+export type Probe = keyof typeof probes;
 
 /** Prints the probes that reach it, and sends those that it reads. A connection must carry data both ways. */
 const prober = `
 const [own, other] = process.argv.slice(1);
-const targets = { control: "239.255.0.1", type: "239.255.77.7", unicast: other };
-const udp = dgram.createSocket("udp4").on("message", (text) => console.log(String(text)));
-const sender = dgram.createSocket("udp4");
-const server = net.createServer((socket) => {
-  socket.on("error", () => {}).on("data", (text) => console.log(String(text))).write("hello");
-});
-server.listen(5570, () => udp.bind(5560, () => sender.bind(0, own, () => {
-  udp.addMembership(targets.control, own);
-  udp.addMembership(targets.type, own);
+const probes = ${JSON.stringify(probes)};
+const print = (text) => console.log(String(text));
+const greet = (socket) => socket.on("error", () => {}).on("data", print).write("hello");
+const bind = (port) => dgram.createSocket("udp4").on("message", print).bind(port);
+const [multicast, beacons] = [bind(5560), bind(5599)];
+const sender = dgram.createSocket("udp4").bind(0, own);
+const servers = Object.values(probes).flatMap(({ tcp }) => (tcp ? net.createServer(greet).listen(tcp) : []));
+Promise.all([multicast, beacons, sender, ...servers].map((each) => events.once(each, "listening"))).then(() => {
+  for (const { group } of Object.values(probes)) if (group) multicast.addMembership(group, own);
   sender.setMulticastLoopback(false);
   console.log("ready");
-})));
+});
 readline.createInterface(process.stdin).on("close", () => process.exit()).on("line", (line) => {
-  const target = targets[line.split(" ")[0]];
-  if (target) return sender.send(line, 5560, target, () => {});
-  const socket = net.connect(5570, other).on("error", () => {}).on("data", () => socket.end(line));
+  const { udp, tcp, group = other } = probes[line.split(" ")[0]];
+  if (udp) return sender.send(line, udp, group, () => {});
+  const socket = net.connect(tcp, other).on("error", () => {}).on("data", () => socket.end(line));
 });`;
 
 export class Site implements AsyncDisposable {
@@ -77,12 +88,12 @@ export class Site implements AsyncDisposable {
     return child;
   }
 
-  /** What `plexo doctor` reports about the firewall. @param wrapper Runs the rest of the line. */
-  async doctor(wrapper = ""): Promise<readonly Finding[]> {
+  /** What `plexo doctor` reports about the firewall. */
+  async doctor(): Promise<readonly Finding[]> {
     // First, because the probers cannot bind their ports while doctor tries them.
     await this.#probers;
     const doctor = `"${process.execPath}" "${this.#main}" doctor --json --port 5570`;
-    const lines = await this.sh(`${wrapper} ${doctor} || [ $? = 1 ]`);
+    const lines = await this.sh(`${doctor} || [ $? = 1 ]`);
     return lines
       .trimEnd()
       .split("\n")
@@ -108,15 +119,15 @@ export class Site implements AsyncDisposable {
     return this.#probers;
   }
 
-  /** Fails unless the probe arrives, or does not. Delays cannot fail a test: only an arrival is awaited. */
-  async expectArrival(probe: Probe, way: "in" | "out", arrives: boolean): Promise<void> {
-    const sender = (await this.listen())[way === "in" ? 1 : 0];
+  /** Fails unless the probe from the peer arrives, or does not. Delays cannot fail a test: only an arrival is awaited. */
+  async expectArrival(probe: Probe, arrives: boolean): Promise<void> {
+    const sender = (await this.listen())[1];
     const line = `${probe} ${this.#probeCount++}`;
     const send = (): boolean => {
       sender?.stdin?.write(`${line}\n`);
       return this.#arrived.has(line);
     };
-    const message = `${probe}, ${way}, should ${arrives ? "" : "not "}arrive`;
+    const message = `${probe} should ${arrives ? "" : "not "}arrive`;
     if (arrives) {
       const deadlineMs = Date.now() + 30_000;
       while (!send() && Date.now() < deadlineMs) await sleep(30);

@@ -66,7 +66,8 @@ async function examine(args: readonly string[] = [], wrapper: readonly string[] 
     .map((line) => JSON.parse(line) as Finding);
   const findings = all
     .filter(
-      ({ state, check }) => state !== "ok" && !["network", "buffer", "mesh", "key"].includes(check),
+      ({ state, check }) =>
+        state !== "ok" && !["network", "buffer", "mesh", "key", "firewall"].includes(check),
     )
     .map(({ state, text: what }) => `${state}: ${what}`);
   return { exitCode, findings, all } satisfies Outcome;
@@ -105,44 +106,11 @@ describe("plexo doctor", () => {
     expect(await examine(["--interface", "eth0"])).toMatchObject(healthy);
   });
 
-  test("prints the commands that open the ports of a mesh, and judges its key", async () => {
-    await host.nft("add table inet f");
-    await host.nft("add chain inet f input { type filter hook input priority 0; policy drop; }");
-    await host.nft("add rule inet f input ct state established accept");
-    await host.nft("add rule inet f input iifname lo accept");
-    const notes = async (wanted: string, wrapper?: readonly string[]) =>
-      (await examine([], wrapper)).all.filter(
-        ({ check, state }) => check === wanted && state !== "ok",
-      );
-    const commands = (await notes("mesh")).flatMap((each) => each.commands ?? []);
-    expect(commands).toEqual([
-      "nft insert rule inet f input udp dport 5599 accept",
-      "nft insert rule inet f input tcp dport 5600-5663 accept",
-    ]);
-    for (const each of commands) await host.nft(each.slice("nft ".length));
-    expect(await notes("mesh")).toEqual([]);
-    expect((await notes("key"))[0]?.text).toMatch(/^Without a key, mesh.* stay on this machine/);
-    expect(await notes("key", ["env", "PLEXO_KEY=/no/such"])).toMatchObject([{ state: "wrong" }]);
-  });
-
-  test("checks the firewall on every interface that a mesh uses", async () => {
-    await host.ip("route", "del", "default");
-    await host.ip("link", "add", "w0", "type", "veth", "peer", "name", "w1");
-    for (const [name, address] of Object.entries({ w0: "10.9.0.1/24", w1: "192.0.2.1/24" })) {
-      await host.ip("address", "add", address, "dev", name);
-      await host.ip("link", "set", name, "up");
-    }
-    await host.nft("add table inet f");
-    await host.nft("add chain inet f input { type filter hook input priority 0; }");
-    await host.nft("add rule inet f input iifname w0 udp dport 5599 drop");
-    const texts = async (key: string) =>
-      (await examine([], ["env", `PLEXO_KEY=${key}`])).all.map(({ text }) => text);
-    const withoutKey = await texts("");
-    expect(withoutKey).toContain("The firewall drops a mesh's incoming UDP to port 5599 on w0");
-    expect(withoutKey).toContain("The firewall allows a mesh on eth0");
-    expect(withoutKey).toContain("The firewall allows a mesh on lo");
-    expect(withoutKey).not.toContain("The firewall allows a mesh on w1");
-    expect(await texts("/no/such")).toContain("The firewall allows a mesh on w1");
+  test("judges the key of a mesh", async () => {
+    const notes = async (wrapper?: readonly string[]) =>
+      (await examine([], wrapper)).all.filter(({ check }) => check === "key");
+    expect((await notes())[0]?.text).toMatch(/^Without a key, mesh.* stay on this machine/);
+    expect(await notes(["env", "PLEXO_KEY=/no/such"])).toMatchObject([{ state: "wrong" }]);
   });
 
   test("finds that no route leads to the groups", async () => {
@@ -210,57 +178,18 @@ describe("plexo doctor", () => {
   });
 
   test.each([
-    ["output", "wrong: Multicast does not work on eth0", "outgoing"],
-    ["input", "wrong: Nothing that is sent to groups on eth0 comes back", "incoming"],
-  ])(
-    "finds a firewall that drops multicast at its %s, and the remedy helps",
-    async (hook, loop, way) => {
-      await host.nft("add table inet f");
-      await host.nft(`add chain inet f c { type filter hook ${hook} priority 0; policy drop; }`);
-      await host.nft("add rule inet f c ct state established,related accept");
-      await host.nft("add rule inet f c ip protocol igmp accept");
-      await host.nft("add rule inet f c tcp dport 5000-6000 accept");
-      const { exitCode, findings, all } = await examine(["--interface", "eth0"]);
-      expect(exitCode).toBe(1);
-      expect(findings.toSorted()).toEqual(
-        [loop, `wrong: The firewall drops ${way} UDP to port 5560 on eth0`].toSorted(),
-      );
-      const [remedy = ""] =
-        all.find(({ check, state }) => check === "firewall" && state === "wrong")?.commands ?? [];
-      await host.nft(remedy.replace(/^nft /, ""));
-      expect(await examine(["--interface", "eth0"])).toMatchObject(healthy);
-    },
-  );
-
-  test("claims nothing of a firewall whose rules depend on what it does not know", async () => {
+    ["output", "wrong: Multicast does not work on eth0"],
+    ["input", "wrong: Nothing that is sent to groups on eth0 comes back"],
+  ])("finds a firewall that drops multicast at its %s", async (hook, finding) => {
     await host.nft("add table inet f");
-    await host.nft("add chain inet f c { type filter hook input priority 0; policy drop; }");
-    await host.nft("add rule inet f c iifname lo accept");
-    await host.nft("add rule inet f c ct state established accept");
+    await host.nft(`add chain inet f c { type filter hook ${hook} priority 0; policy drop; }`);
+    await host.nft("add rule inet f c ct state established,related accept");
     await host.nft("add rule inet f c ip protocol igmp accept");
-    await host.nft("add rule inet f c tcp dport 5000-6000 accept");
-    await host.nft("add rule inet f c ip saddr 10.0.0.0/8 accept");
-    expect(await examine()).toMatchObject({
-      exitCode: 0,
-      findings: ["unseen: Whether the firewall allows incoming UDP to port 5560 on eth0"],
-    });
-  });
-
-  test("claims no more of a firewall that drops some packets", async () => {
-    await host.nft("add table inet f");
-    await host.nft("add chain inet f c { type filter hook input priority 0; }");
-    await host.nft("add rule inet f c ip saddr 10.77.0.9 udp dport 5560 drop");
-    expect(await examine()).toMatchObject({
-      exitCode: 0,
-      findings: ["unseen: Whether the firewall allows incoming UDP to port 5560 on eth0"],
-    });
-  });
-
-  test("says that it cannot see the firewall if it may not", async () => {
-    const wrapper = ["setpriv", "--bounding-set=-net_admin", "--inh-caps=-net_admin"];
-    const { exitCode, findings } = await examine([], wrapper);
-    expect(exitCode).toBe(0);
-    expect(findings).toEqual(["unseen: Whether a firewall of this machine is in the way"]);
+    const { exitCode, findings, all } = await examine(["--interface", "eth0"]);
+    expect({ exitCode, findings }).toEqual({ exitCode: 1, findings: [finding] });
+    expect(all.find(({ state }) => state === "wrong")?.remedy).toMatch(/allow UDP .* port 5560/);
+    await host.nft("add rule inet f c udp dport 5560 accept");
+    expect(await examine(["--interface", "eth0"])).toMatchObject(healthy);
   });
 
   test("names who has a port that somebody wants, and only notes who has a usual one", async () => {

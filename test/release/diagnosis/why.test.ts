@@ -39,7 +39,7 @@ function openSite(context: TestContext): Promise<Site> {
 
 interface Failure {
   readonly plant: (host: Host) => Promise<unknown>;
-  /** What `why` reports on that host. */
+  /** What `why` reports on that host; for TCP, on the subscriber's. */
   readonly finding: Pick<Finding, "cause" | "state" | "text">;
   /** Matches the evidence of that finding, followed by its remedy. */
   readonly details: RegExp;
@@ -57,15 +57,15 @@ const inputPolicy: Failure = {
   finding: {
     cause: "machine",
     state: "wrong",
-    text: "The firewall drops incoming UDP to port 5560 on eth0",
+    text: "Nothing that is sent to groups on eth0 comes back",
   },
-  details: /^the policy of chain c .*5560 accept/,
+  details: /a firewall blocks it: allow UDP .* port 5560/,
 };
 
 const inputRule: Failure = {
   plant: (host) => addChain(host, "input", "accept", "iifname eth0 udp dport 5560 drop"),
   finding: inputPolicy.finding,
-  details: /^a rule in chain c .*5560 accept/,
+  details: inputPolicy.details,
 };
 
 const outputPolicy: Failure = {
@@ -76,12 +76,8 @@ const outputPolicy: Failure = {
 
 const tcpRule: Failure = {
   plant: (host) => addChain(host, "input", "accept", "iifname eth0 tcp dport 5570 drop"),
-  finding: {
-    cause: "machine",
-    state: "wrong",
-    text: "The firewall drops incoming TCP to port 5570 on eth0",
-  },
-  details: /^a rule in chain c .*5570 accept/,
+  finding: { cause: "connection", state: "wrong", text: "Nothing comes back from 10.77.0.1:5570" },
+  details: /a firewall drops it.* allow incoming TCP to port 5570 there/,
   isTcp: true,
 };
 
@@ -138,9 +134,10 @@ describe("after messages have arrived", options, () => {
     await failure.plant(site[at]);
     await setTimeout(recentMs);
 
+    const witness = failure.isTcp ? "office" : at;
     const [remote] = await Promise.all([
-      whyAt(at === "cellar" ? "office" : "cellar"),
-      expectNamed(context, failure, () => whyAt(at)),
+      whyAt(witness === "cellar" ? "office" : "cellar"),
+      expectNamed(context, failure, () => whyAt(witness)),
     ]);
     // The other host cannot see the cause, and reports "unseen" until it misses its peer.
     const states = remote.map(({ state }) => state);
@@ -181,6 +178,9 @@ describe("before any message has arrived", options, () => {
     const url = failure.isTcp ? publisher : multicast;
     site.startSender(url);
     await failure.plant(site[at]);
-    await expectNamed(context, failure, () => site.findingsAt(site[at], url));
+    const why = failure.isTcp
+      ? () => site.findingsAt(site.office, `pubsub://?peers=${site.cellar.address}:5570`)
+      : () => site.findingsAt(site[at]);
+    await expectNamed(context, failure, why);
   });
 });

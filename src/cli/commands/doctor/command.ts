@@ -27,7 +27,7 @@ export function addDoctor(program: Command, run: (options: DoctorOptions) => Pro
       "name or address of an interface, to test multicast on it",
       parseName,
     )
-    .option("--port <number>", "TCP port that should be free; repeatable", addPort)
+    .option("--port <number>", "TCP port that you want to listen on; repeatable", addPort)
     .option("--multicast-port <number>", "UDP port of multicast", parsePort, multicastPortDefault)
     .addOption(jsonOption())
     .addHelpText("after", help)
@@ -57,14 +57,15 @@ const help = `
 Each finding has a state:
   wrong    keeps plexo from working here
   note     matters under the conditions that it names
-  unseen   cannot be checked from here, or by this user
+  unseen   cannot be checked from here
   ok       the check passed
 doctor exits with 1 if something is wrong, else with 0.
 
 It checks Node, the clock, network interfaces, multicast, ports (also those
-of a mesh), the firewall (Linux, as root), PLEXO_KEY, the limit of open files
-and receive buffers. To test multicast it sends a message to a test group: on
-the loopback interface, or on the one given by --interface.
+of a mesh), PLEXO_KEY, the limit of open files and receive buffers. To test
+multicast it sends a message to a test group: on the loopback interface, or on
+the one given by --interface. It does not read the firewall's rules, but prints
+the commands that open the ports of mesh://, multicast:// and each --port.
 
 On a terminal it prints text. With --json, or in a pipe, each finding is a line
 of JSON with check, state, text and, where there are any, evidence, remedy, the

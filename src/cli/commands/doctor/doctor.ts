@@ -7,8 +7,8 @@ import { Screen } from "../../output/screen.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
 import { type DoctorOptions, multicastPortDefault } from "./command.ts";
 import type { Finding } from "./finding.ts";
-import { examineFirewall } from "./firewall/check.ts";
-import { examineKey, examineMeshFirewall, examineMeshPorts } from "./mesh-checks.ts";
+import { firewallFindings } from "./firewall.ts";
+import { examineKey, examineMeshPorts } from "./mesh-checks.ts";
 import {
   examineInterface,
   examineLoopback,
@@ -71,21 +71,14 @@ async function examine(options: DoctorOptions): Promise<readonly Finding[]> {
   if (networkInterface !== undefined && !networkInterface.internal)
     known.push(untestedFinding(networkInterface, isNamed));
   const found = await Promise.all([
-    ...(networkInterface === undefined
-      ? []
-      : [
-          examineLoopback({ interface: given, port }),
-          examineFirewall({ networkInterface, port, tcp }),
-        ]),
+    ...(networkInterface === undefined ? [] : [examineLoopback({ interface: given, port })]),
     ...tcp.map(examinePort),
     examineBuffer(),
   ]);
-  // One after the other, to stay within `checkFilesMax`.
-  const mesh = networkInterface && [
-    await examineMeshPorts(),
-    ...(await examineMeshFirewall("mesh://?open")),
-  ];
-  return [...known, ...found.flat(), ...(mesh ?? []), await examineKey()];
+  // After the others, to stay within `checkFilesMax`.
+  const mesh = networkInterface === undefined ? [] : [await examineMeshPorts()];
+  const firewall = firewallFindings({ multicastPort: port, tcpPorts: wanted ?? [] });
+  return [...known, ...found, ...mesh, ...firewall, await examineKey()];
 }
 
 /** Points to the programs on this machine that the default transport misses. Sends only on loopback. */
@@ -108,7 +101,7 @@ function skippedFinding(why: string): Finding {
   return {
     check: "network",
     state: "unseen",
-    text: "The network of this machine, ports and firewall",
+    text: "The network and the ports of this machine",
     evidence: why,
     remedy: "fix that, and run plexo doctor again",
   };

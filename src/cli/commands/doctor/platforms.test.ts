@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { pretendInterfaces } from "../../../../test/support/host-interfaces.ts";
-import { examineFirewall } from "./firewall/check.ts";
+import { firewallFindings } from "./firewall.ts";
 import { examineInterface } from "./multicast-checks.ts";
 import { holderCommand } from "./port-check.ts";
 import { examineClock, judgeBuffer, judgeFiles } from "./system-checks.ts";
@@ -13,23 +13,22 @@ const networkInterface = {
 } as const;
 
 const wordsOf = {
-  linux: /\bip (?:route|link)|net\.core|timedatectl|systemd|limits\.conf/,
+  linux: /\bip (?:route|link)|net\.core|timedatectl|systemd|limits\.conf|ufw|nft/,
   darwin: /System Settings|launchd|ifconfig|route add -net|kern\.ipc/,
   win32: /netsh|findstr|administrator|Windows/,
 };
 
 test.each(["darwin", "win32"] as const)(
   "the remedies on %s name no other system's commands",
-  async (platform) => {
+  (platform) => {
     pretendInterfaces({ lo: "127.0.0.1/8", en0: "192.0.2.7/24" });
-    const tcp = [{ number: 5570, isWanted: true }];
     const findings = [
       examineClock(0, "2025c", platform),
       judgeFiles({ limit: 20, count: 20 }, platform),
       judgeBuffer(1024, platform),
       ...examineInterface(networkInterface, false, platform),
       ...examineInterface(undefined, false, platform),
-      ...(await examineFirewall({ networkInterface, port: 5560, tcp }, platform)),
+      ...firewallFindings({ multicastPort: 5560, tcpPorts: [5570] }, platform),
     ];
     expect(findings.at(-1)?.state).toBe("unseen");
     const text = [...findings.map(({ remedy }) => remedy), holderCommand(5570, platform)].join(

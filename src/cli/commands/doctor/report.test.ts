@@ -38,8 +38,9 @@ test("a report shows control characters, and sends none to the terminal", () => 
   expect(report).toMatch(/^ {8}\S+node\S+ \(process 812\)$/m);
 });
 
-test("a report never breaks a command", () => {
-  const command = "ufw allow in proto igmp to 224.0.0.0/4";
-  const finding: Finding = { ...taken, remedy: `as root: ${command}`, commands: [command] };
-  expect(reportOf([finding], { columns: 32, hasColor: false })).toContain(`\n        ${command}\n`);
+test("a report gives each command a line of its own", () => {
+  const commands = ["ufw allow in proto igmp to 224.0.0.0/4", "ufw reload"];
+  const finding = { ...taken, remedy: `as root: ${commands.join("; ")}; done`, commands };
+  const lines = ["→ as root:", ...commands, "done"].map((line) => `        ${line}\n`);
+  expect(reportOf([finding], { columns: 32, hasColor: false })).toContain(lines.join(""));
 });

@@ -62,8 +62,7 @@ async function findingAt({ host, port }: Address): Promise<readonly Finding[]> {
       state: "wrong",
       text: `Nothing comes back from ${place}`,
       evidence: `no connection after ${connectMs} ms, and no refusal either`,
-      remedy:
-        "a firewall drops it, or the machine is off: run plexo doctor there, and allow the port",
+      remedy: `a firewall drops it, or the machine is off: allow incoming TCP to port ${port} there`,
     },
   ];
 }

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import * as z from "zod";
 import { freePort } from "../../../../test/support/free-port.ts";
 import { Relay } from "../../../../test/support/relay.ts";
-import { sleep } from "../../../../test/support/simulated/host.ts";
+import { sleep, useSimulatedHost } from "../../../../test/support/simulated/host.ts";
 import { brewery, findingsOf, topic } from "../../../../test/support/why/network.ts";
 import { expectFailure, expectOk, patience, start } from "../../../../test/support/why/planted.ts";
 import {
@@ -17,9 +17,8 @@ import {
   never,
   Scene,
 } from "../../../../test/support/why/scene.ts";
-import { useHostWithoutFirewall } from "../../../../test/support/why/simulated.ts";
 
-useHostWithoutFirewall();
+useSimulatedHost();
 
 /** A failure of `Scene.line`, or of `Scene.shop`. */
 const onLine = (plant, options) => async (scene) => {

@@ -14,6 +14,7 @@ import * as z from "zod";
 import { TestShell } from "../../../../test/support/cli/shell.ts";
 import { freePort } from "../../../../test/support/free-port.ts";
 import { openPlexus } from "../../../../test/support/joined.ts";
+import { useSimulatedHost } from "../../../../test/support/simulated/host.ts";
 import {
   brewery,
   faultsOf,
@@ -24,9 +25,8 @@ import {
   Temperature,
   topic,
 } from "../../../../test/support/why/network.ts";
-import { useHostWithoutFirewall } from "../../../../test/support/why/simulated.ts";
 
-useHostWithoutFirewall();
+useSimulatedHost();
 
 test("it arrives", async () => {
   const { plexus: cellar, url } = await openPublisher("cellar");

@@ -37,7 +37,7 @@ export type FindingCause =
   | "filter"
   /** Sender and receiver are not connected. */
   | "connection"
-  /** The firewall or the interface of this machine. */
+  /** The interface of this machine, or its multicast. */
   | "machine"
   /** A program between two networks does not forward the type. */
   | "bridge"

@@ -3,12 +3,12 @@
 import { generateCurveKeys } from "plexo/curve";
 import { expect, test } from "vitest";
 import { freePort } from "../../../../test/support/free-port.ts";
+import { useSimulatedHost } from "../../../../test/support/simulated/host.ts";
 import { topic } from "../../../../test/support/why/network.ts";
 import { expectFailure, expectOk, keyFile, start } from "../../../../test/support/why/planted.ts";
 import { Scene } from "../../../../test/support/why/scene.ts";
-import { useHostWithoutFirewall } from "../../../../test/support/why/simulated.ts";
 
-useHostWithoutFirewall();
+useSimulatedHost();
 
 /** A pair with CURVE. `cellar` restarts with the keys that `change` returns, or without any. */
 const withCurve = (change) => async (scene) => {

@@ -5,6 +5,7 @@ import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import { freePort } from "../../../../test/support/free-port.ts";
+import { useSimulatedHost } from "../../../../test/support/simulated/host.ts";
 import {
   brewery,
   findingsOf,
@@ -13,9 +14,8 @@ import {
   Temperature,
   topic,
 } from "../../../../test/support/why/network.ts";
-import { useHostWithoutFirewall } from "../../../../test/support/why/simulated.ts";
 
-useHostWithoutFirewall();
+useSimulatedHost();
 
 const neuronOf = (name) => new Neuron(name, brewery, jsonCodec());
 

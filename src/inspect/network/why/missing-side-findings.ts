@@ -71,7 +71,7 @@ export function missingSideFindings(
       cause: "elsewhere",
       state: "unseen",
       text: `If the ${end} runs, it has another URL, port or key, is behind a firewall, or is stopped`,
-      remedy: `compare the URL of the ${end} with the one used here; npx plexo doctor there shows the rest${usesMulticast ? `; ${multicastRemedy}` : ""}`,
+      remedy: `compare the URL of the ${end} with the one used here; npx plexo doctor checks a machine, and prints the commands that open its firewall${usesMulticast ? `; ${multicastRemedy}` : ""}`,
     },
     ...(hasHiddenUsers(snapshot) ? [hiddenClientFinding(end, snapshot.topic)] : []),
   ];

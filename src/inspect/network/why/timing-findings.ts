@@ -108,7 +108,7 @@ function blockedFinding(
     remedy:
       bridges.length > 0
         ? `check that ${listed(bridges)} calls adapt with a pattern that matches ${snapshot.topic}`
-        : "npx plexo doctor, on both machines, shows whether a firewall is between them",
+        : "a firewall may be between them: npx plexo doctor, on both machines, prints the commands that open the ports",
   };
 }
 
