@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { JsonCheck } from "./json-check.ts";
+import { JsonCheck, matchNow } from "./json-check.ts";
 
 function check(schema: object, value: unknown): string[] {
-  const misfits = new JsonCheck(JSON.stringify(schema)).misfitsOf(value);
+  const { misfits } = new JsonCheck(JSON.stringify(schema)).verdictOf(value, matchNow);
   return misfits.map(({ pointer, reason }) => `${pointer} ${reason}`.trim());
 }
 
@@ -81,17 +81,14 @@ test("a schema that refers to itself without end throws", () => {
   expect(() => check({ $ref: "#" }, 1)).toThrow(RangeError);
 });
 
-test("a pattern that takes exponential time is stopped", () => {
-  expect(() => check({ pattern: "^(a+)+$" }, `${"a".repeat(60)}b`)).toThrow(/timed out/);
-});
-
 test("few steps that each take long are stopped", () => {
   const $defs = { d0: { enum: Array.from({ length: 3_000 }, (_, index) => `v${index}`) } };
   for (let level = 1; level <= 17; level++) {
     const inner = { $ref: `#/$defs/d${level - 1}` };
     $defs[`d${level}`] = { anyOf: [inner, inner] };
   }
-  expect(() => check({ $defs, $ref: "#/$defs/d17" }, "x")).toThrow("too complex");
+  const nested = new JsonCheck(JSON.stringify({ $defs, $ref: "#/$defs/d17" }));
+  expect(nested.verdictOf("x", matchNow).unchecked).toEqual([expect.stringContaining("complex")]);
 });
 
 test.each([
@@ -103,7 +100,7 @@ test.each([
     "must match the type's pattern for the format uuid",
   ],
 ])("%j names its rule briefly", (schema, value, reason) => {
-  expect(new JsonCheck(JSON.stringify(schema)).misfitsOf(value)).toEqual([{ pointer: "", reason }]);
+  expect(check(schema, value)).toEqual([reason]);
 });
 
 const names = Array.from({ length: 3_000 }, (_, index) => `v${index}`);

@@ -4,7 +4,6 @@
  * This is not a complete validator, and needs no optional package. It skips `format`, `unevaluated…`
  * and references to other documents, and treats `oneOf` as `anyOf`. `verdictOf` lists what it has skipped.
  */
-import { createContext, Script } from "node:vm";
 import { isSameData } from "../codec/json-schema/deep-equal.ts";
 import { type Hint, hints } from "../codec/json-schema/hints.ts";
 import {
@@ -16,8 +15,6 @@ import {
   partsIn,
 } from "../codec/json-schema/subschema.ts";
 
-import { systemClock } from "../io/clock.ts";
-
 export interface Misfit {
   /** The place in the value, as a JSON pointer. */
   readonly pointer: string;
@@ -27,6 +24,8 @@ export interface Misfit {
   readonly isDoubt?: true;
   /** True for a missing field that its program replaces, as with zod's `catch`. */
   readonly hasFallback?: true;
+  /** True for a missing field that its program may replace: valibot's `fallback` looks like a coercion. */
+  readonly mayHaveFallback?: true;
 }
 
 export interface Verdict {
@@ -48,14 +47,6 @@ const stepsMax = 1_000_000;
 /** Work that grows with a text or a list counts as steps too, so that the steps bound the time. */
 const charactersPerStep = 64;
 const elementsPerStep = 4;
-/** A pattern can take exponential time too, within a single step. */
-const checkMsMax = 1_000;
-/**
- * Setting the time limit starts a thread, which takes longer than sending a message. So `misfitsOf`
- * checks patterns in the first messages, and then at a limited rate.
- */
-const limitedFirstCount = 100;
-const limitedPerSecond = 20;
 
 type Limit = readonly [
   keyword: string,
@@ -90,8 +81,6 @@ interface Summary {
 
 export class JsonCheck {
   readonly #root: Part;
-  /** Runs a function with a time limit. That has a cost, so only schemas with patterns get one. */
-  readonly #limited: ((run: () => Verdict) => Verdict) | undefined;
   /** Validation libraries write draft 2020-12, and omit the flags of their patterns. */
   readonly #mayHaveFlags: boolean;
   readonly #summaries = new Map<Keywords, Summary>();
@@ -99,8 +88,6 @@ export class JsonCheck {
   #stepsLeft = 0;
   #skipCount = 0;
   #matchOf: Matcher = matchNow;
-  readonly #startMs = systemClock.nowMs();
-  #limitedCount = 0;
 
   /** @throws {SyntaxError} if `text` is not JSON. */
   constructor(text: string) {
@@ -109,23 +96,6 @@ export class JsonCheck {
     this.#mayHaveFlags =
       String(memberOf(this.#root, "$schema")).includes("2020-12") &&
       !hasHint(this.#root, "noFlags");
-    if (!JSON.stringify(this.#root).includes('"pattern')) return;
-    const [script, context] = [new Script("run()"), createContext()];
-    this.#limited = (run) =>
-      script.runInContext(Object.assign(context, { run }), { timeout: checkMsMax }) as Verdict;
-  }
-
-  /**
-   * For a caller that only needs a suspicion, because the subscriber confirms each refusal.
-   * @throws {Error} if the schema is malformed, or takes too long.
-   */
-  misfitsOf(value: unknown): readonly Misfit[] {
-    const { misfits } =
-      this.#limited !== undefined && this.#tryAcquireTimeLimit()
-        ? this.#limited(() => this.verdictOf(value, matchNow))
-        : this.verdictOf(value, () => "unknown");
-    if (this.#stepsLeft < 0) throw new Error("it is too complex");
-    return misfits;
   }
 
   /**
@@ -161,13 +131,6 @@ export class JsonCheck {
     const isUnknown = match === "unknown" || (match === "with-flags" && this.#mayHaveFlags);
     if (isUnknown) this.#skip("the pattern", pointer);
     return isUnknown ? undefined : match === "yes";
-  }
-
-  #tryAcquireTimeLimit(): boolean {
-    const seconds = (systemClock.nowMs() - this.#startMs) / 1_000;
-    if (this.#limitedCount + 1 > limitedFirstCount + limitedPerSecond * seconds) return false;
-    this.#limitedCount += 1;
-    return true;
   }
 
   #check(part: Part | undefined, value: unknown, pointer: string): Misfit[] {
@@ -253,9 +216,11 @@ export class JsonCheck {
     for (const key of Array.isArray(required) ? required.map(String) : []) {
       if (Object.hasOwn(value, key)) continue;
       const field = named[key];
-      const hasFallback = hasHint(field, "lenient") && memberOf(field, "default") !== undefined;
       const misfit = { pointer: child(pointer, key), reason: "is required" };
-      misfits.push({ ...misfit, ...(hasFallback && { hasFallback }) });
+      if (!hasHint(field, "lenient")) misfits.push(misfit);
+      else if (memberOf(field, "default") === undefined)
+        misfits.push({ ...misfit, mayHaveFallback: true });
+      else misfits.push({ ...misfit, hasFallback: true });
     }
     const patterned =
       patternProperties === undefined ? [] : [...partsByName(part, "patternProperties")];

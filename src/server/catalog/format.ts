@@ -6,7 +6,7 @@ import { makeCompressedCodec } from "../../codec/compressed/compressed-codec.ts"
 import { jsonCodec } from "../../codec/json.ts";
 import { readFields, type SchemaField } from "../../codec/json-schema/fields.ts";
 import { stringCodec } from "../../codec/string.ts";
-import type { Misfit, Verdict } from "../../inspect/json-check.ts";
+import type { Misfit } from "../../inspect/json-check.ts";
 import { readUnits } from "../../inspect/schemas/declared-units.ts";
 import { type Leaf, leavesOf } from "../../inspect/schemas/leaves.ts";
 import { loadLibraryCodecs } from "../../inspect/schemas/load-binary-codecs.ts";
@@ -25,6 +25,17 @@ import {
   unpackShared,
 } from "./shared-decoding.ts";
 
+/** What a schema says of a payload. */
+export interface Judgement {
+  /** As `Format.decode` returns it. */
+  readonly value: unknown;
+  readonly violations: readonly Misfit[];
+  /** The rules that the value violates, but that the schema's program may not enforce. */
+  readonly doubts: readonly Misfit[];
+  /** The rules that the value may still violate, such as `the format uri of /address`. */
+  readonly unchecked: readonly string[];
+}
+
 export interface Format {
   readonly schema: SchemaText | undefined;
   readonly fields: SchemaField | undefined;
@@ -32,15 +43,10 @@ export interface Format {
   /** @throws {Error} if the schema is malformed. */
   leavesOf(value: unknown): Leaf[];
   /**
-   * Checks a decoded value by the schema.
-   * @throws as `SchemaCheck.verdictOf`.
+   * Decodes a payload, and checks it by the schema.
+   * @throws (rejects) as `decode` and `SchemaCheck.verdictOf`.
    */
-  verdictOf(value: unknown): Verdict | Promise<Verdict>;
-  /**
-   * The rules that a decoded value may violate, for a sender whose subscribers confirm each refusal.
-   * @throws {Error} if the schema is malformed, or takes too long.
-   */
-  suspectsOf(value: unknown): readonly Misfit[];
+  judge(payload: Uint8Array): Promise<Judgement>;
   /** The value that a program's codec reads, before it validates. @throws {CodecError} */
   decode(payload: Uint8Array): unknown;
   /** As `toJson`, and its shared value, with bigints for 64-bit integers. @throws {CodecError} */
@@ -74,14 +80,21 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
     // For JSON with large integers, `toJson` would parse the text once more.
     const textOf = codecName === "json" && compression === undefined ? jsonTextOf : toJson;
     const units = readUnits(schema);
+    const decode = (payload: Uint8Array): unknown =>
+      reader.decode(packing ? unpackShared(packing, payload) : payload);
     return {
       schema,
       fields: needsSchema ? await formFieldsOf(topic, schema) : readFields(schema),
       units,
       leavesOf: (value) => leavesOf(value, units),
-      verdictOf: (value) => check?.verdictOf(value) ?? { misfits: [], unchecked },
-      suspectsOf: (value) => check?.suspectsOf(value) ?? [],
-      decode: (payload) => reader.decode(packing ? unpackShared(packing, payload) : payload),
+      async judge(payload) {
+        const value = decode(payload);
+        const verdict = (await check?.verdictOf(value)) ?? { misfits: [], unchecked };
+        const violations = verdict.misfits.filter(({ isDoubt }) => !isDoubt);
+        const doubts = verdict.misfits.filter(({ isDoubt }) => isDoubt);
+        return { value, violations, doubts, unchecked: verdict.unchecked };
+      },
+      decode,
       read(payload) {
         const json = textOf(payload);
         // ProtoJSON quotes 64-bit integers, so its text does not suffice.

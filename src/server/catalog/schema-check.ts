@@ -1,10 +1,5 @@
 /** Checks values by an announced JSON Schema, with the same verdict at any rate. */
-import {
-  JsonCheck,
-  type Misfit,
-  type PatternMatch,
-  type Verdict,
-} from "../../inspect/json-check.ts";
+import { JsonCheck, type PatternMatch, type Verdict } from "../../inspect/json-check.ts";
 import { type PatternTest, PatternTester } from "./pattern-tester.ts";
 
 /** About one for each part of a value. The limit bounds the time on the event loop, whatever the load. */
@@ -19,11 +14,6 @@ export class SchemaCheck {
   /** @throws {SyntaxError} if `text` is not JSON. */
   constructor(text: string) {
     this.#check = new JsonCheck(text);
-  }
-
-  /** See `JsonCheck.misfitsOf`. */
-  suspectsOf(value: unknown): readonly Misfit[] {
-    return this.#check.misfitsOf(value);
   }
 
   /**

@@ -163,7 +163,7 @@ test("echo decodes a live replay by the recorded schemas", async () => {
 
 test.each([
   [{ celsius: 11 }, /^plexo: messages sent: 3\n$/],
-  [{ c: 11 }, /a message of .*Heat.json was refused by .*celsius/],
+  [{ c: 11 }, /a message of .*Heat.json does not fit the schema of .*celsius/],
 ])("--live checks %j against the subscriber's schema", async (value, text) => {
   const url = `pair://127.0.0.1:${await freePort()}`;
   const Heat = new Neuron("Heat", namespace, jsonCodec(z.object({ celsius: z.number() })));

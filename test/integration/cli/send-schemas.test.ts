@@ -1,4 +1,6 @@
 import { create, toJson } from "@bufbuild/protobuf";
+import { toStandardJsonSchema } from "@valibot/to-json-schema";
+import { type } from "arktype";
 import { type Codec, Namespace, Neuron, openGanglion, Plexus, type PlexusOptions } from "plexo";
 import { avroCodec } from "plexo/avro";
 import { capnpCodec } from "plexo/capnp";
@@ -9,6 +11,7 @@ import { msgpackCodec } from "plexo/msgpack";
 import { Network } from "plexo/network";
 import { PairGanglion } from "plexo/pair";
 import { protobufCodec } from "plexo/protobuf";
+import * as v from "valibot";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { z } from "zod";
 import { type Outcome, TestShell } from "../../support/cli/shell.ts";
@@ -86,7 +89,9 @@ describe.concurrent("plexo send, with a JSON Schema", () => {
         .poll(() => office.got)
         .toEqual([{ at: new Date(at), raw: Uint8Array.of(1, 2), note: at }]);
       expect(await send(office, ['{"at":"today","raw":"AQI=","note":""}'])).toEqual(
-        failure("message 1 was refused by office: /at must be a Date (in JSON, an RFC 3339 time)"),
+        failure(
+          "message 1 does not fit the schema of office: /at must be a Date (in JSON, an RFC 3339 time)",
+        ),
       );
     },
   );
@@ -96,7 +101,7 @@ describe.concurrent("plexo send, with a JSON Schema", () => {
     async (codec) => {
       const office = await openOffice(codec);
       expect(await send(office, [good, '{"celsius":11.4}'])).toEqual(
-        failure("message 2 was refused by office: /tank is required"),
+        failure("message 2 does not fit the schema of office: /tank is required"),
       );
       expect(office.got).toEqual([JSON.parse(good)]);
     },
@@ -126,19 +131,17 @@ describe.concurrent("plexo send, with a JSON Schema", () => {
       `${good}\n${`${quoted}\n`.repeat(30)}${good}`,
     );
     const lines = stderr.trimEnd().split("\n");
-    expect(lines[0]).toBe("plexo: line 2 was refused by office: /celsius must be of type number");
+    expect(lines[0]).toBe(
+      "plexo: line 2 does not fit the schema of office: /celsius must be of type number",
+    );
     expect(lines.slice(11)).toEqual(["plexo: more messages that do not fit a schema: 19"]);
     expect([exitCode, office.got.length]).toEqual([1, 2]);
-    // By now the subscriber combines its incidents.
     expect(await send(office, ["[]"])).toEqual(
-      failure("message 1 was refused by office: the value must be of type object"),
+      failure("message 1 does not fit the schema of office: the value must be of type object"),
     );
   });
 
   test.each([
-    ["coerces", jsonCodec(reading.extend({ celsius: z.coerce.number() })), {}],
-    ["catches", jsonCodec(reading.extend({ celsius: z.number().catch(0) })), {}],
-    ["does not validate", jsonCodec(reading, { validate: "none" }), {}],
     ["has no schema", jsonCodec(), {}],
     ["is hidden", jsonCodec(), { visibility: "hidden" }],
   ])("says nothing if the subscriber %s", async (_, codec, options) => {
@@ -149,9 +152,33 @@ describe.concurrent("plexo send, with a JSON Schema", () => {
 
   test("a rule that is not enforced does not hide another", async () => {
     const office = await openOffice(jsonCodec(reading.extend({ celsius: z.coerce.number() })));
-    expect(await send(office, [quoted, '{"celsius":"1"}'])).toEqual(
-      failure("message 2 was refused by office: /tank is required"),
+    expect(await send(office, [quoted, '{"celsius":"1"}', "--quiet"])).toEqual(
+      failure("message 2 does not fit the schema of office: /tank is required"),
     );
+  });
+
+  test("checks the pattern of every line, and reports in order", { tags: "long" }, async () => {
+    const office = await openOffice(jsonCodec(z.string().regex(/^a\d+$/)));
+    const lines = Array.from({ length: 3_000 }, (_, index) => `"a${index}"`);
+    [lines[1_499], lines[1_500], lines[2_999]] = ['"b"', "7", '"c"'];
+    const { exitCode, stderr } = await send(office, [], lines.join("\n"));
+    expect(stderr.match(/line \d+/g)).toEqual(["line 1500", "line 1501", "line 3000"]);
+    expect(exitCode).toBe(1);
+  });
+
+  test("warns if the subscriber does not validate", async () => {
+    const office = await openOffice(jsonCodec(reading, { validate: "none" }));
+    const stderr = "plexo: warning: office may refuse message 1: /celsius must be of type number\n";
+    expect(await send(office, [quoted])).toEqual({ ...done, stderr });
+    expect(office.got).toHaveLength(1);
+  });
+
+  test("gives up a pattern that takes exponential time", { tags: "long" }, async () => {
+    const office = await openOffice(jsonCodec(z.string().regex(/^(a+)+$/), { validate: "none" }));
+    const slow = `"${"a".repeat(60)}b"`;
+    const { exitCode, stderr } = await send(office, [slow, slow]);
+    expect(stderr).toMatch(/^plexo: warning: the schema of office cannot be used: .*1000 ms\n$/);
+    expect([exitCode, office.got.length]).toEqual([0, 2]);
   });
 
   test("sends, with one warning, if the schema cannot be read", async () => {
@@ -175,19 +202,21 @@ describe.concurrent("plexo send, with a JSON Schema", () => {
         30_000,
       );
       expect(await firstReportOf(shell, "{}")).toMatch(
-        /^plexo: warning: line \d+ was refused by office, but may have reached other subscribers: \/tank is required$/,
+        /^plexo: warning: line \d+ does not fit the schema of office, but may reach other subscribers: \/tank is required$/,
       );
       expect([(await ended).exitCode, other.got.at(-1)]).toEqual([0, {}]);
     },
   );
 
-  test("warns if the program also reacts with another version of the schema", async () => {
+  test("sends a message that violates the schema, for a handler with another version", async () => {
     const office = await openOffice(jsonCodec(reading));
-    office.plexus.react(new Neuron("Temperature", brewery, jsonCodec()), () => {});
-    expect(await send(office, [quoted])).toMatchObject({
-      exitCode: 0,
-      stderr: expect.stringContaining("warning"),
-    });
+    const got: unknown[] = [];
+    office.plexus.react(
+      new Neuron("Temperature", brewery, jsonCodec()),
+      (each) => void got.push(each),
+    );
+    expect((await send(office, [quoted])).stderr).toContain("/celsius must be of type number");
+    await expect.poll(() => got).toEqual([JSON.parse(quoted)]);
   });
 
   test("follows a subscriber that restarts with another schema", async () => {
@@ -208,13 +237,79 @@ describe.concurrent("plexo send, with a JSON Schema", () => {
       () => {},
     );
     expect(await firstReportOf(shell, good)).toMatch(
-      /^plexo: line \d+ was refused by successor: \/kelvin is required$/,
+      /^plexo: line \d+ does not fit the schema of successor: \/kelvin is required$/,
     );
     expect((await ended).exitCode).toBe(1);
   });
 
   test("--no-check reports nothing", async () => {
     expect(await send(await openOffice(jsonCodec(reading)), [quoted, "--no-check"])).toEqual(done);
+  });
+});
+
+const ofZod = (n) => jsonCodec(z.object({ id: z.string(), n }));
+const ofValibot = (n) => jsonCodec(toStandardJsonSchema(v.object({ id: v.string(), n })));
+const ofArktype = (n) => jsonCodec(type({ id: "string", n }));
+const toNumber = [v.transform(Number), v.number()] as const;
+
+describe("plexo send agrees with the subscriber's validator", () => {
+  /** The schema, a value of `n`, what the command reports, and whether the handler gets the message. */
+  test.each([
+    ["zod, strict", ofZod(z.number()), "7", "error", false],
+    ["zod, coercion", ofZod(z.coerce.number()), "7", "warning", true],
+    ["zod, failed coercion", ofZod(z.coerce.number()), "x", "warning", false],
+    ["zod, preprocess", ofZod(z.preprocess(Number, z.number())), "7", "warning", true],
+    ["zod, catch", ofZod(z.number().catch(0)), "x", "warning", true],
+    ["zod, catch of a missing field", ofZod(z.number().catch(0)), undefined, "warning", true],
+    ["zod, missing field", ofZod(z.number()), undefined, "error", false],
+    ["zod, trim", ofZod(z.string().trim().max(1)), " a ", "warning", true],
+    ["zod, refinement", ofZod(z.number().refine((n) => n > 0)), 7, "nothing", true],
+    ["zod, no flag", ofZod(z.string().regex(/^a$/)), "A", "error", false],
+    ["zod, flag i", ofZod(z.string().regex(/^a$/i)), "A", "nothing", true],
+    ["zod, flag m", ofZod(z.string().regex(/^a$/m)), "b\na", "nothing", true],
+    ["zod, flag s", ofZod(z.string().regex(/^a.$/s)), "a\n", "nothing", true],
+    ["zod, another flag", ofZod(z.string().regex(/^a$/m)), "A", "nothing", false],
+    ["zod, needless flag", ofZod(z.string().regex(/^a$/i)), "a", "nothing", true],
+    ["zod, useless flag", ofZod(z.string().regex(/^a$/i)), "b", "error", false],
+    ["valibot, strict", ofValibot(v.number()), "7", "error", false],
+    ["valibot, coercion", ofValibot(v.pipe(v.unknown(), ...toNumber)), "7", "nothing", true],
+    ["valibot, parsing", ofValibot(v.pipe(v.string(), ...toNumber)), "7", "nothing", true],
+    ["valibot, fallback", ofValibot(v.fallback(v.number(), 0)), "x", "warning", true],
+    [
+      "valibot, fallback of a missing field",
+      ofValibot(v.fallback(v.number(), 0)),
+      undefined,
+      "warning",
+      true,
+    ],
+    [
+      "valibot, trim",
+      ofValibot(v.pipe(v.string(), v.trim(), v.maxLength(1))),
+      " a ",
+      "warning",
+      true,
+    ],
+    ["valibot, no flag", ofValibot(v.pipe(v.string(), v.regex(/^a$/))), "A", "error", false],
+    ["valibot, flag i", ofValibot(v.pipe(v.string(), v.regex(/^a$/i))), "A", "nothing", true],
+    ["arktype, strict", ofArktype("number"), "7", "error", false],
+    ["arktype, parsing", ofArktype("string.numeric.parse"), "7", "nothing", true],
+    ["arktype, failed parsing", ofArktype("string.numeric.parse"), "x", "error", false],
+    ["arktype, trim", ofArktype("string.trim |> string <= 1"), " a ", "nothing", true],
+    ["arktype, default", ofArktype("number = 0"), undefined, "nothing", true],
+    ["arktype, no flag", ofArktype(/^a$/), "A", "error", false],
+    ["arktype, flag i", ofArktype(/^a$/i), "A", "nothing", true],
+  ])("%s", async (_, codec, n, report, isHandled) => {
+    const office = await openOffice(codec);
+    const outcome = await send(office, [JSON.stringify({ id: "A", n })]);
+    await expect.poll(() => office.got.length + office.plexus.stats().decodeErrors).toBe(1);
+    expect(office.got.length > 0).toBe(isHandled);
+    const expected = {
+      nothing: /^$/,
+      warning: /^plexo: warning: office may refuse message 1: .*\/n .*\n$/,
+      error: /^plexo: message 1 does not fit the schema of office: \/n .*\n$/,
+    }[report];
+    expect(outcome.stderr).toMatch(expected);
+    expect(outcome.exitCode).toBe(report === "error" ? 1 : 0);
   });
 });
 

@@ -19,7 +19,7 @@ export async function watchRefusals(
   shell: Shell,
   quiet: boolean,
 ): Promise<Refusals> {
-  const network = new Network(plexus);
+  const network = new Network(plexus, { skipsCounters: true });
   const reporters = new Map<string, RefusalReporter>();
   const checked = topics.filter(isCheckable);
   await Promise.all(
@@ -31,14 +31,16 @@ export async function watchRefusals(
     }),
   );
   const check = (topic: string, place: string, payload: Uint8Array): Promise<void> | undefined =>
-    reporters.get(topic)?.watch({ place: `${place} of ${topic}`, payload }, async () => {});
+    reporters.get(topic)?.check({ place: `${place} of ${topic}`, payload }, true);
   /** The last restored value of each topic. It is sent later than its event, so it is checked last. */
   const restored = new Map<string, Uint8Array>();
   return {
     played(event) {
       if (event.kind !== "message" || event.role === "request") return undefined;
-      if (event.role !== "snapshot") return check(event.topic, "a message", event.payload);
-      restored.set(event.topic, new Uint8Array(event.payload));
+      // The check outlasts the event's bytes.
+      const payload = new Uint8Array(event.payload);
+      if (event.role !== "snapshot") return check(event.topic, "a message", payload);
+      restored.set(event.topic, payload);
       return undefined;
     },
     async end() {
@@ -46,7 +48,7 @@ export async function watchRefusals(
         await Promise.all(
           [...restored].map(async ([topic, payload]) => check(topic, "a kept value", payload)),
         );
-      for (const reporter of reporters.values()) reporter.end();
+      for (const reporter of reporters.values()) await reporter.end();
     },
   };
 }

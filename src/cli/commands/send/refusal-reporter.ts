@@ -1,12 +1,9 @@
 /**
- * Reports the messages of `plexo send` that subscribers refuse as invalid.
+ * Reports the messages of `plexo send` that do not fit the schemas that subscribers announce.
  *
- * A schema can be stricter than the check behind it: `z.coerce.number()` and `z.number()` have the same
- * JSON Schema. And some receivers announce nothing. So every message is sent, and one that violates a
- * schema counts as refused only when the counters of that subscriber confirm it.
+ * Every message is sent all the same, because some receivers announce nothing.
  */
 import { CodecError, stringCodec } from "plexo";
-import type { TypeListener } from "plexo/network";
 import type { Misfit } from "../../../inspect/json-check.ts";
 import { disputedIn } from "../../../inspect/schemas/leaves.ts";
 import { payloadFormatOf } from "../../../inspect/schemas/payload-format.ts";
@@ -14,24 +11,16 @@ import type { Format } from "../../../server/catalog/format.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import type { Message } from "../../input/messages.ts";
 import { report, type Shell } from "../../shell.ts";
-import type { SubscriberDiscovery } from "./subscriber-discovery.ts";
-import { SubscriberModel, type Verdict } from "./subscriber-model.ts";
+import type { Subscriber, SubscriberDiscovery } from "./subscriber-discovery.ts";
 
-interface Target {
-  readonly listener: TypeListener;
-  readonly subscriber: SubscriberModel;
-  /**
-   * A string is the reason why the subscriber's schema cannot be read; undefined if it announces
-   * none.
-   */
-  readonly reader: Format | string | undefined;
-}
-
-/** One message at one subscriber. */
-interface Delivery extends Target {
-  misfits: readonly Misfit[];
-  /** Undefined while the verdict is pending. */
-  verdict: Verdict | undefined;
+/** What one subscriber's schema says of one message. */
+interface Verdict {
+  readonly subscriber: Subscriber;
+  /** Why the subscriber may refuse the message; empty if the message fits. */
+  readonly reasons: readonly string[];
+  readonly isRefused: boolean;
+  /** Absent if the schema has not decoded the message. */
+  readonly reading?: { readonly format: Format; readonly value: unknown };
 }
 
 /** Further messages are only counted. */
@@ -40,7 +29,10 @@ const linesMax = 10;
 const namedMax = 3;
 /** Truncates a violation, because a key or a rule can be as long as the message or the schema. */
 const misfitLengthMax = 200;
-const pollMs = 100;
+
+/** How far the sender may run ahead of the reports. A message counts as at least `messageBytesMin`. */
+const backlogBytesMax = 1024 * 1024;
+const messageBytesMin = 1024;
 
 /** Whether the messages of a topic can be checked against a schema. */
 export function isCheckable(topic: string): boolean {
@@ -49,14 +41,16 @@ export function isCheckable(topic: string): boolean {
 }
 
 export class RefusalReporter {
-  /** True once every subscriber has refused one message. */
+  /** True once a message has violated the schema of every subscriber. */
   hasFailed = false;
   readonly #subscribers: SubscriberDiscovery;
   readonly #shell: Shell;
   readonly #isQuiet: boolean;
-  /** The listeners from which `#targets` was built. */
-  #listeners: readonly TypeListener[] = [];
-  #targets: readonly Target[] = [];
+  /** The texts of the schemas that have turned out to be malformed or too slow. */
+  readonly #unusable = new Set<string>();
+  /** Resolves when all messages so far are reported, in order. */
+  #reported: Promise<void> = Promise.resolve();
+  #backlogBytes = 0;
   #lineCount = 0;
   #hasWarnedOfUnits = false;
 
@@ -70,157 +64,141 @@ export class RefusalReporter {
     this.#isQuiet = quiet;
   }
 
-  /** Calls `transmit`, and reports if subscribers refuse the message. @throws {Interruption} */
-  async watch({ place, payload }: Message, transmit: () => Promise<void>): Promise<void> {
-    const subscribers = this.#subscribers;
-    if (subscribers.listeners !== this.#listeners) await this.#update();
-    let deliveries = this.#predict(payload);
-    if (deliveries.some(isPending)) {
-      await subscribers.finishDiscovery();
-      await this.#update();
-      deliveries = this.#predict(payload);
-    }
-    const awaited = deliveries.filter(isPending);
-    for (const { listener, subscriber } of awaited) {
-      subscriber.catchUp(listener, subscribers.refusedCountOf(listener.node));
-    }
-    await transmit();
-    if (awaited.length > 0) await this.#awaitVerdicts(awaited);
-    for (const { listener, subscriber, verdict = "unknown" } of deliveries) {
-      subscriber.count(listener, verdict);
-    }
-    for (const each of deliveries) if (each.verdict !== "accepted") await recheck(each, payload);
-    if (deliveries.some(({ verdict }) => verdict !== "accepted"))
-      await this.#report(place, deliveries);
+  /**
+   * Starts the check of a message. Waits only if too many are pending, because a worker thread tests
+   * patterns, and is fast only in batches.
+   * @param hasSchemaId Without one, no subscriber can notice another unit.
+   */
+  async check(message: Message, hasSchemaId: boolean): Promise<void> {
+    const bytes = Math.max(message.payload.length, messageBytesMin);
+    const verdicts = this.#judge(message.payload);
+    this.#backlogBytes += bytes;
+    this.#reported = this.#reported.then(async () => {
+      await this.#conclude(message, await verdicts, hasSchemaId);
+      this.#backlogBytes -= bytes;
+    });
+    if (this.#backlogBytes > backlogBytesMax) await this.#reported;
   }
 
-  /** Call it after `watch`, for a message without a schema id: no subscriber can notice another unit. */
-  warnOfUnits({ place, payload }: Message): void {
-    if (this.#isQuiet || this.#hasWarnedOfUnits) return;
-    if (new Set(this.#targets.map(({ listener }) => listener.schema?.text)).size < 2) return;
-    const readings = this.#targets.flatMap((target) => {
-      const { listener, subscriber, reader } = target;
-      if (typeof reader !== "object" || reader.units === undefined) return [];
-      const isRefused = this.#misfitsAt(target, payload).some(({ isDoubt }) => !isDoubt);
-      if (isRefused || !subscriber.isChecked) return [];
-      return { node: listener.node, leaves: reader.leavesOf(reader.decode(payload)) };
-    });
-    const [name] = disputedIn(readings.map(({ leaves }) => leaves));
-    if (name === undefined) return;
-    this.#hasWarnedOfUnits = true;
-    const units = readings.flatMap(({ node, leaves }) => {
-      const unit = leaves.find((leaf) => leaf.name === name)?.unit?.slice(0, misfitLengthMax);
-      return unit === undefined ? [] : `${unit} for ${this.#subscribers.nameOf(node)}`;
-    });
-    const fact = `the subscribers read ${name || "the value"} of ${place} in different units`;
-    report(this.#shell, `warning: ${fact}: ${listFirst(units, ", ")}`);
-  }
-
-  end(): void {
+  /** Completes the pending checks. */
+  async end(): Promise<void> {
+    await this.#reported;
     const count = this.#lineCount - linesMax;
     if (count > 0) report(this.#shell, `more messages that do not fit a schema: ${count}`);
   }
 
-  /** Rebuilds the targets after subscribers have joined, left or reported their counters. */
-  async #update(): Promise<void> {
-    const subscribers = this.#subscribers;
-    this.#listeners = subscribers.listeners;
-    const known = new Map(
-      this.#targets.map(({ listener, subscriber }) => [listener.node, subscriber]),
-    );
-    const targets = this.#listeners.map(async (listener) => {
-      const { node, schema } = listener;
-      const subscriber =
-        known.get(node) ?? new SubscriberModel(listener, subscribers.refusedCountOf(node));
-      return { listener, subscriber, reader: schema && (await subscribers.readerOf(schema)) };
-    });
-    this.#targets = await Promise.all(targets);
+  async #conclude(
+    { place, payload }: Message,
+    firstVerdicts: readonly Verdict[],
+    hasSchemaId: boolean,
+  ): Promise<void> {
+    let verdicts = firstVerdicts;
+    if (!this.hasFailed && isRefusedByAll(verdicts)) {
+      // A subscriber that accepts the message may not have described itself yet. The caller notices
+      // an interruption by itself.
+      await this.#subscribers.finishDiscovery().catch(() => {});
+      verdicts = await this.#judge(payload);
+    }
+    if (verdicts.some(({ reasons }) => reasons.length > 0)) await this.#report(place, verdicts);
+    if (!hasSchemaId) this.#warnOfUnits(place, verdicts);
   }
 
-  #predict(payload: Uint8Array): readonly Delivery[] {
-    return this.#targets.map((target) => {
-      const { subscriber } = target;
-      const misfits = subscriber.relevant(this.#misfitsAt(target, payload));
-      return { ...target, misfits, verdict: subscriber.expected(misfits) };
-    });
+  #judge(payload: Uint8Array): Promise<readonly Verdict[]> {
+    return Promise.all(this.#subscribers.all.map((each) => this.#judgeFor(each, payload)));
   }
 
-  #misfitsAt({ listener, subscriber, reader }: Target, payload: Uint8Array): readonly Misfit[] {
-    if (reader === undefined || !subscriber.isChecked) return [];
-    let reason = typeof reader === "string" ? reader : "";
+  async #judgeFor(subscriber: Subscriber, payload: Uint8Array): Promise<Verdict> {
+    const { name, schema } = subscriber;
+    const unchecked = { subscriber, reasons: [], isRefused: false };
+    if (schema === undefined || this.#unusable.has(schema.text)) return unchecked;
+    let problem: string;
     try {
-      if (typeof reader !== "string") return reader.suspectsOf(reader.decode(payload));
+      const format = await this.#subscribers.readerOf(schema);
+      if (typeof format !== "string") return await verdictOf(subscriber, format, payload);
+      problem = format;
     } catch (cause) {
-      if (cause instanceof CodecError) return [undecodable(cause)];
-      reason = reasonOf(cause);
+      problem = reasonOf(cause);
     }
-    subscriber.isChecked = false;
-    const name = this.#subscribers.nameOf(listener.node);
-    if (!this.#isQuiet)
-      report(this.#shell, `warning: the schema of ${name} cannot be used: ${reason}`);
-    return [];
+    if (!this.#isQuiet && !this.#unusable.has(schema.text))
+      report(this.#shell, `warning: the schema of ${name} cannot be used: ${problem}`);
+    this.#unusable.add(schema.text);
+    return unchecked;
   }
 
-  async #awaitVerdicts(deliveries: readonly Delivery[]): Promise<void> {
-    const subscribers = this.#subscribers;
-    let elapsedMs = 0;
-    while (deliveries.some(isPending)) {
-      const beforeMs = performance.now();
-      await subscribers.changed(pollMs);
-      // Time in which this process was paused does not count: it could not receive a report.
-      elapsedMs += Math.min(performance.now() - beforeMs, pollMs);
-      for (const delivery of deliveries.filter(isPending)) {
-        const { subscriber, misfits } = delivery;
-        const now = subscribers.listeners.find(({ node }) => node === delivery.listener.node);
-        delivery.verdict =
-          now === undefined
-            ? "unknown"
-            : subscriber.verdictBy(now, subscribers.refusedCountOf(now.node), elapsedMs, misfits);
-        if (delivery.verdict !== undefined) subscriber.learn(misfits, delivery.verdict);
-      }
-    }
-  }
-
-  async #report(place: string, deliveries: readonly Delivery[]): Promise<void> {
-    const unfit = deliveries.filter(({ verdict }) => verdict !== "accepted");
+  async #report(place: string, verdicts: readonly Verdict[]): Promise<void> {
     const isByAll =
-      deliveries.every(({ verdict }) => verdict === "refused") &&
-      (this.hasFailed || !(await this.#subscribers.hasUnknown()));
+      isRefusedByAll(verdicts) && (this.hasFailed || !(await this.#subscribers.hasUnknown()));
     // The reason for the exit code is always printed.
     const isFirstFailure = isByAll && !this.hasFailed;
     this.hasFailed ||= isByAll;
     if (this.#isQuiet && !isByAll) return;
     if (!isFirstFailure) this.#lineCount += 1;
     if (!isFirstFailure && this.#lineCount > linesMax) return;
+    const unfit = verdicts.filter((each) => each.reasons.length > 0);
     const names = listFirst(
-      unfit.map(({ listener }) => this.#subscribers.nameOf(listener.node)),
+      unfit.map(({ subscriber }) => subscriber.name),
       ", ",
     );
     const reasons = listFirst(
-      unfit.flatMap(({ misfits }) => misfits.map(textOf)),
+      unfit.flatMap((each) => each.reasons),
       "; ",
     );
-    if (isByAll) report(this.#shell, `${place} was refused by ${names}: ${reasons}`);
-    else if (unfit.some(({ verdict }) => verdict === "unknown")) {
-      report(this.#shell, `warning: ${place} does not fit the schema of ${names}: ${reasons}`);
-    } else {
-      const fact = `${place} was refused by ${names}, but may have reached other subscribers`;
-      report(this.#shell, `warning: ${fact}: ${reasons}`);
-    }
+    const fact = `${place} does not fit the schema of ${names}`;
+    if (isByAll) report(this.#shell, `${fact}: ${reasons}`);
+    else if (unfit.every(({ isRefused }) => isRefused))
+      report(this.#shell, `warning: ${fact}, but may reach other subscribers: ${reasons}`);
+    else report(this.#shell, `warning: ${names} may refuse ${place}: ${reasons}`);
+  }
+
+  #warnOfUnits(place: string, verdicts: readonly Verdict[]): void {
+    if (this.#isQuiet || this.#hasWarnedOfUnits) return;
+    if (new Set(verdicts.map(({ reading }) => reading?.format)).size < 2) return;
+    const readings = verdicts.flatMap(({ subscriber, isRefused, reading }) => {
+      if (isRefused || reading?.format.units === undefined) return [];
+      try {
+        return { subscriber, leaves: reading.format.leavesOf(reading.value) };
+      } catch {
+        // The schema is malformed.
+        return [];
+      }
+    });
+    const [name] = disputedIn(readings.map(({ leaves }) => leaves));
+    if (name === undefined) return;
+    this.#hasWarnedOfUnits = true;
+    const units = readings.flatMap(({ subscriber, leaves }) => {
+      const unit = leaves.find((leaf) => leaf.name === name)?.unit?.slice(0, misfitLengthMax);
+      return unit === undefined ? [] : `${unit} for ${subscriber.name}`;
+    });
+    const fact = `the subscribers read ${name || "the value"} of ${place} in different units`;
+    report(this.#shell, `warning: ${fact}: ${listFirst(units, ", ")}`);
   }
 }
 
-/** Drops the suspicions that a server would not share, unless only they explain a confirmed refusal. */
-async function recheck(delivery: Delivery, payload: Uint8Array): Promise<void> {
-  const { reader, subscriber } = delivery;
-  if (typeof reader !== "object") return;
+/** @throws {Error} (rejects) if the schema is malformed, or takes too long. */
+async function verdictOf(
+  subscriber: Subscriber,
+  format: Format,
+  payload: Uint8Array,
+): Promise<Verdict> {
   try {
-    const misfits = subscriber.relevant((await reader.verdictOf(reader.decode(payload))).misfits);
-    if (misfits.length > 0) delivery.misfits = misfits;
-    else if (delivery.verdict === "unknown") delivery.verdict = "accepted";
-  } catch {
-    // The suspected violations are reported.
+    // Rules that stay unchecked, such as refinements, would warn of valid messages.
+    const { value, violations, doubts } = await format.judge(payload);
+    const certain = violations.filter((each) => !each.hasFallback && !each.mayHaveFallback);
+    const reasons = (certain.length > 0 ? certain : [...violations, ...doubts]).map(textOf);
+    const isRefused = certain.length > 0 && !subscriber.isClient;
+    return { subscriber, reasons, isRefused, reading: { format, value } };
+  } catch (cause) {
+    if (!(cause instanceof CodecError)) throw cause;
+    // A subscriber of a binary format may read the message by the schema of its writer.
+    const isRefused = format.schema?.notation === "json-schema" && !subscriber.isClient;
+    return { subscriber, reasons: [textOf(undecodable(cause))], isRefused };
   }
+}
+
+/** A client receives only what its server has accepted, so the verdict of that server counts. */
+function isRefusedByAll(verdicts: readonly Verdict[]): boolean {
+  const programs = verdicts.filter(({ subscriber }) => !subscriber.isClient);
+  return programs.length > 0 && programs.every(({ isRefused }) => isRefused);
 }
 
 function undecodable({ details: { pointer, reason }, message }: CodecError): Misfit {
@@ -228,10 +206,6 @@ function undecodable({ details: { pointer, reason }, message }: CodecError): Mis
     pointer: typeof pointer === "string" ? pointer : "",
     reason: `cannot be decoded: ${typeof reason === "string" ? reason : message}`,
   };
-}
-
-function isPending({ verdict }: Delivery): boolean {
-  return verdict === undefined;
 }
 
 function textOf({ pointer, reason }: Misfit): string {
