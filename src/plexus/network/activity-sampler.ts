@@ -13,6 +13,8 @@ import type { PlexusSynapse } from "../plexus-synapse.ts";
 const sampleMsMin = 500;
 /** With more types, samples are taken less often. */
 const typesPerMs = 4;
+/** Without the timer, only observers cause samples. After a longer gap, send times are unknown. */
+const observedGapMsMax = 2_000;
 /** The weight of earlier gaps in the moving average of the interval. */
 const decay = 0.8;
 
@@ -97,6 +99,7 @@ export class ActivitySampler {
   /** Keyed by receptor, or by synapse for a request handler. */
   readonly #stalls = new WeakMap<Receptor | PlexusSynapse, Stall>();
   #timer: Pick<ClockTimer, "cancel"> | undefined;
+  #sampledMs = Number.NEGATIVE_INFINITY;
 
   constructor(source: ActivitySource) {
     this.#source = source;
@@ -142,6 +145,7 @@ export class ActivitySampler {
       const count = sentCount + received + delivered + (synapse.rareIfAny?.encodeErrors ?? 0);
       if (count > 0 || own) this.#update(synapse, own, nowMs);
     }
+    this.#sampledMs = nowMs;
     return typeCount;
   }
 
@@ -174,7 +178,9 @@ export class ActivitySampler {
     const unencodable = encodeErrors - type.unencodableCount;
     const isSame = !(sent || arrived || finished || failures || undecodable || unencodable);
     if (isSame && oldest === type.stall && endedOf(requests) === endedOf(type.requests)) return;
-    if (sent > 0) type.sent = type.sent?.add(sent, nowMs) ?? new Pace(nowMs);
+    // The sender of a server's client has no timer.
+    const isLate = this.#timer === undefined && nowMs - this.#sampledMs > observedGapMsMax;
+    if (sent > 0) type.sent = isLate ? undefined : (type.sent?.add(sent, nowMs) ?? new Pace(nowMs));
     if (arrived > 0) type.arrived = type.arrived?.add(arrived, nowMs) ?? new Pace(nowMs);
     // A reactant that always fails counts as failing, even if other reactants succeed.
     const hasSucceeded = finished > failures * (handler ? 1 : receptors.length);

@@ -1,6 +1,7 @@
 /** Reports types whose topics are nearly the same, as after a typo. */
 import type { NetworkType } from "../network.ts";
 import type { Finding, Side } from "./finding.ts";
+import { followersOf } from "./followers.ts";
 import { areRelated } from "./on-demand.ts";
 import { findSimilarTopic, type SimilarTopic } from "./similar-topic.ts";
 import { listed, type TopicSnapshot } from "./topic-snapshot.ts";
@@ -17,7 +18,7 @@ export function unpairedSimilarFinding(
   // A subscription by pattern does not count as a use of this name.
   const isUsed = snapshot.from.length > 0 || snapshot.network.type(snapshot.topic) !== undefined;
   const found = find(snapshot, (type) => {
-    return !isUsed || (missing === "sender" ? lacksListeners(type) : lacksSenders(type));
+    return !isUsed || (missing === "sender" ? lacksListeners(type, snapshot) : lacksSenders(type));
   });
   if (found === undefined) return undefined;
   if (isUsed)
@@ -77,7 +78,7 @@ export function partialNameFindings({ topic, network }: TopicSnapshot): readonly
 export function strayTopicFindings(snapshot: TopicSnapshot): readonly Finding[] {
   const { topic, network } = snapshot;
   const findings = network.types.flatMap((type): Finding | [] => {
-    if (type.topic === topic || !(lacksListeners(type) || lacksSenders(type))) return [];
+    if (type.topic === topic || !(lacksListeners(type, snapshot) || lacksSenders(type))) return [];
     const similar = findSimilarTopic(topic, [type.topic]);
     if (similar?.isTypo !== true || areRelated(network, topic, type.topic)) return [];
     const { cause, difference, remedy } = similar;
@@ -132,8 +133,15 @@ function mismatchFinding(
   return { cause, state, text, evidence, remedy: `${remedy}${alternative}` };
 }
 
-function lacksListeners({ senders, listeners }: NetworkType): boolean {
-  return senders.length > 0 && listeners.length === 0;
+/** A server or a recorder that subscribes to everything does not count, unless it does so for a client. */
+function lacksListeners(
+  { topic, senders, listeners }: NetworkType,
+  snapshot: TopicSnapshot,
+): boolean {
+  const hasOnlyRelays = listeners.every(
+    ({ node, schema }) => schema === undefined && snapshot.patternsOf(node).includes(">"),
+  );
+  return senders.length > 0 && hasOnlyRelays && followersOf(snapshot.network, topic).length === 0;
 }
 
 function lacksSenders({ senders, listeners }: NetworkType): boolean {
