@@ -218,7 +218,23 @@ send checks each message against the schemas that subscribers announce. If a
 message violates all of them, send names the field, continues, and exits with 1.
 It only warns if a subscriber may accept the message, as one that coerces may.
 The message is sent in either case.
-`;
+
+With --wait 0 it does not wait for a receiver. If none appears before the end,
+send reports that and exits with 1.
+
+Ctrl-C stops reading, and send exits with 130. A second Ctrl-C ends it at once.
+
+With several --via each message is sent on all of them. Messages that others
+send on the topic meanwhile are forwarded between them.
+${transportsHint}
+
+${durationHelp}
+
+Examples:
+  npx plexo send dev.brewery.Temperature.json "{'tank':'A','celsius':11.4}"
+  npx plexo send dev.plexo.test.N.json 1 2 3 --via pair://127.0.0.1:5580
+  jq -c ".[]" readings.json | npx plexo send dev.brewery.Temperature.json
+  node app.js | npx plexo send dev.app.Log.string_UTF-8 --wait 1m`;
 
 export const askHelp: string = `
 The request is written like a message of send: JSON if the topic ends in json.
