@@ -111,6 +111,21 @@ test("a value does not age because its sender's clock is set back", async () => 
   expect(state.fresh("B")?.litres).toBe(2);
 });
 
+test("a value does not age because its sender's clock has stood still", async () => {
+  const { link, state, set } = await scene({}, { staleAfterMs: 30_000 });
+  link.isHeld = true;
+  const stoppedAtMs = Date.now();
+  await sleep(60_000);
+  link.queue.length = 0;
+  vi.setSystemTime(stoppedAtMs + 1_000);
+  await set(2, "B");
+  await sleep(1);
+  link.queue = link.queue.filter(({ bytes }) => Buffer.from(bytes).includes('"litres"'));
+  link.isHeld = false;
+  await sleep(200);
+  expect(state.entry("B").ageMs).toBeLessThan(1_000);
+});
+
 test("a queued value does not age because its sender's clock is set forward", async () => {
   const { state, setQueued } = await scene({}, { staleAfterMs: 60_000 });
   const release = await setQueued(2);

@@ -77,6 +77,16 @@ test("a reader that listens and then lists gets each key of its own plexus once"
   expect([seen, [...policies.keys()]]).toEqual([["oslo"], ["oslo"]]);
 });
 
+test("a new state is not ready while it lists no keys", async () => {
+  const { backend } = await start();
+  const policies = backend.state(Policy);
+  const listed = policies.ready.then(() => [...policies.keys()]);
+  policies.on("change", () => {});
+  expect([policies.source.readiness, [...policies.keys()]]).toEqual([undefined, []]);
+  expect(await listed).toEqual(["oslo"]);
+  expect(policies.getSnapshot().isReady).toBe(true);
+});
+
 test("a new state keeps listing the keys that it has listed", async () => {
   const { backend } = await start();
   const policies = backend.state(Policy);

@@ -11,6 +11,8 @@ export class SendTimes {
   #offsetMs = Number.POSITIVE_INFINITY;
   /** The sender's clock may have been set forward since the messages up to this one. */
   #steppedAfter = -1;
+  /** Without a further heartbeat, the sender's clock may have stood still after this time. */
+  #validUntilMs = 0;
 
   heartbeatArrived(heartbeat: Heartbeat, nowMs: number): void {
     if (heartbeat.sentAtMs === undefined) return;
@@ -18,10 +20,12 @@ export class SendTimes {
     if (offsetMs < this.#offsetMs - skewMsMax) this.#steppedAfter = heartbeat.latest;
     this.#heartbeat = heartbeat;
     this.#offsetMs = offsetMs;
+    this.#validUntilMs = nowMs + 2 * heartbeat.intervalMs;
   }
 
   /** When a message was sent, at the latest. Undefined if its version does not show that. */
-  sentByMs(sequence: number, version: number = replayedVersion): number | undefined {
+  sentByMs(sequence: number, nowMs: number, version: number = replayedVersion): number | undefined {
+    if (nowMs > this.#validUntilMs) return undefined;
     if (this.#heartbeat === undefined || version <= replayedVersion) return undefined;
     const { latest, sentAtMs = 0 } = this.#heartbeat;
     const timeMs = version / 1_000;

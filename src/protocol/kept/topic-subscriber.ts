@@ -167,7 +167,7 @@ export class TopicSubscriber<T> {
 
   /** See `SendTimes.sentByMs`. The time is by the view's clock. */
   sentByMsOf({ sender, sequence }: MessageId, version: number | undefined): number | undefined {
-    return this.#senders.get(sender)?.sendTimes.sentByMs(sequence, version);
+    return this.#senders.get(sender)?.sendTimes.sentByMs(sequence, this.view.nowMs(), version);
   }
 
   /**

@@ -26,7 +26,7 @@ import {
 } from "./shared-decoding.ts";
 
 /** What a schema says of a payload. */
-export interface Judgement {
+interface Judgement {
   /** As `Format.decode` returns it. */
   readonly value: unknown;
   readonly violations: readonly Misfit[];

@@ -47,8 +47,8 @@ test("a frame that waits in a full socket is not overwritten", async () => {
   const socket = new WebSocket(`ws://127.0.0.1:${site.address.port}`, clientSubprotocol);
   onTestFinished(() => socket.terminate());
   const [ops, seen] = [[], []];
-  socket.on("message", (frame, isBinary) =>
-    readLines(isBinary ? frame : `${frame}`, ({ op }, payload) => {
+  socket.on("message", (frame: Buffer, isBinary) =>
+    readLines(isBinary ? frame : frame.toString(), ({ op }, payload) => {
       if (op === "message") seen.push(Buffer.from(payload));
       else ops.push(op);
     }),

@@ -74,7 +74,7 @@ async function openWorld(kind: keyof typeof brokers) {
   const startBridge = async (topics = [Charge.name]) => {
     const ganglion = await openGanglion(broker.url);
     const bridge = await openBridge([ganglion, await lan(0)]);
-    await answerClients(bridge, topics);
+    answerClients(bridge, topics);
     await ganglion.flush();
     return bridge;
   };

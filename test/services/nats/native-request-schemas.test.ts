@@ -28,7 +28,7 @@ describe.each(["nats", "mqtt"])("on %s", (kind) => {
     if (pump !== near) {
       await near.adapt(">");
       await wire(near, pump);
-      await answerClients(near, [topic]);
+      answerClients(near, [topic]);
     }
     await pump.answer(dosingIn("l", "l"), (litres) => (doses.push(litres), litres)).ready;
     await near.flush();
