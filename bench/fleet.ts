@@ -4,7 +4,7 @@
  * `sensors`, `readers`, `serve`, `nodes`, `services`, `protected`, `all-respond` and `replicas`.
  * Only a table with all rows is saved.
  *
- * `restart` instead watches 1,000 sensors for five minutes, and then restarts nats-server. `restart-mqtt` does the same
+ * `restart` instead watches 1,000 sensors for a minute, and then restarts nats-server. `restart-mqtt` does the same
  * with mosquitto.
  */
 import process from "node:process";
@@ -44,7 +44,7 @@ if (chosen.length > 0) {
 }
 for (const [name, setUp] of Object.entries(restarts)) {
   if (!names.includes(name)) continue;
-  const text = await watchFleet(await setUp(), Math.max(...sizes), isQuick ? 5_000 : 300_000);
+  const text = await watchFleet(await setUp(), Math.max(...sizes), isQuick ? 5_000 : 60_000);
   await tell([{ title: `Fleet: ${name}`, text }], { keeps: !isQuick });
 }
 
