@@ -5,6 +5,7 @@ import { incomparable, tooLarge } from "./changes.ts";
 import type { Codec } from "./codec.ts";
 import { misreadingsOf } from "./compare-schemas.ts";
 import { namesKeyword, withoutNames } from "./json-schema/enum-names.ts";
+import { withoutOuterBigintsHint } from "./json-schema/hints.ts";
 import { dataObstacleFinder } from "./json-schema/obstacle-finder.ts";
 import type {
   Obstacle,
@@ -19,6 +20,8 @@ import type {
 const textLengthMax = 256 * 1024;
 /** The writer chooses the names and units that an obstacle quotes. */
 const quoteLengthMax = 300;
+/** What the option `enums` adds to a Cap'n Proto schema: a struct with a name such as `Order.mode`. */
+const capnpEnumStruct = /\n\nstruct [^\s.]+\.\S+ \{[^]*?\n\}/g;
 
 /** Never throws, and takes a bounded time, whatever the writer's schema is. */
 export function judgeSchema(reader: Codec<unknown>, writer: SchemaText): SchemaVerdict {
@@ -90,6 +93,10 @@ function shortened(text: string): string {
  * has stored name it by its id, and nothing else has it.
  */
 export function storedFormOf(schema: SchemaText | undefined): SchemaText | undefined {
-  const hasNames = schema?.notation === "json-schema" && schema.text.includes(namesKeyword);
-  return hasNames ? { ...schema, text: withoutNames(schema.text) } : undefined;
+  if (schema === undefined) return undefined;
+  let { text } = schema;
+  if (schema.notation === "capnp") text = text.replace(capnpEnumStruct, "");
+  if (schema.notation === "json-schema")
+    text = withoutOuterBigintsHint(text.includes(namesKeyword) ? withoutNames(text) : text);
+  return text === schema.text ? undefined : { ...schema, text };
 }

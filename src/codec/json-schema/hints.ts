@@ -52,6 +52,17 @@ export function comparableFormOf<Schema>(schema: Schema): Schema | Draft {
   return { ...schema, $comment: $comment.replace(` ${hints.refined}`, "") };
 }
 
+/** Up to 0.10, only a bigint had the hint `bigints`. Now the outermost schema has it if there is none. */
+export function withoutOuterBigintsHint(text: string): string {
+  if (!text.includes(hints.bigints)) return text;
+  const schema: unknown = JSON.parse(text);
+  if (!isObject(schema) || schema["instanceOf"] === "BigInt" || !hasHint(schema, "bigints"))
+    return text;
+  const comment = String(schema["$comment"]);
+  const rest = comment.replace(` ${hints.bigints}`, "").replace(hints.bigints, "").trimStart();
+  return JSON.stringify({ ...schema, $comment: rest || undefined }, undefined, 2);
+}
+
 /**
  * Whether two schema texts are of the same version. A stored schema may also lack the names of its
  * enums. @throws {SyntaxError}
