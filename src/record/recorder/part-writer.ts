@@ -314,7 +314,8 @@ export class PartWriter {
     if (!isLogger || !isDiskFull(cause)) throw cause;
     if (this.#retryMs === undefined) {
       this.#pausedAtMs = systemClock.nowMs();
-      onWarning(`the disk of ${path} is full; messages are lost until there is room`);
+      const lost = "until there is room, messages are lost, except those that wait in a stream";
+      onWarning(`the disk of ${path} is full; ${lost}`);
     }
     this.#retryMs = 0;
     this.#pauseCount += 1;

@@ -182,7 +182,7 @@ test("a full disk pauses the logger, which deletes nothing and counts exactly wh
   free = fillDisk();
   warnings = [];
   for (const event of range(30, 20).map(noise)) await recorder.write(event);
-  await expect.poll(() => warnings).toEqual([expect.stringContaining("is full")]);
+  await expect.poll(() => warnings).toEqual([expect.stringMatching(/is full.*wait in a stream/)]);
   for (const event of range(10, 50).map(noise)) await recorder.write(event);
   await expect.poll(() => recorder.status.messageCount).toBeLessThan(40);
   free();
