@@ -140,7 +140,9 @@ export function subscribe<T>(
       if (header.op === "message") {
         enqueue(new Message(neuron, header, data));
       } else if (header.op === "gap") {
-        const cause = new TransportError("the client or its link was too slow");
+        const cause = new TransportError(
+          "the server skips messages, such as those beyond its queue or size limit",
+        );
         connection.dropped("lost", neuron, cause, header.count);
         connection.countGap();
       }

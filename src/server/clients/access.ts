@@ -59,7 +59,10 @@ export function bytesOf(hub: Hub, sent: LinePayload | undefined, isBase64?: bool
   if (bytes === undefined) throw new Refusal("payload", "a payload is not padded base64");
   const { messageBytesMax } = hub.settings;
   if (bytes.length <= messageBytesMax) return bytes;
-  throw new Refusal("limit", `a payload can have ${messageBytesMax} bytes (messageBytesMax)`);
+  throw new Refusal(
+    "limit",
+    `a payload can have ${messageBytesMax} bytes (messageBytesMax, or --message-max of plexo serve)`,
+  );
 }
 
 /**

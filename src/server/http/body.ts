@@ -20,7 +20,11 @@ const depthMax = 1_000;
 export function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer> {
   const { "content-length": length, "content-encoding": encoding = "identity" } = request.headers;
   const tooLarge = (): Problem =>
-    new Problem(413, "too-large", `the body has more than ${bytesMax} bytes (messageBytesMax)`);
+    new Problem(
+      413,
+      "too-large",
+      `the body has more than ${bytesMax} bytes (messageBytesMax, or --message-max of plexo serve)`,
+    );
   return new Promise((resolve, reject) => {
     if (Number(length) > bytesMax) throw tooLarge();
     if (encoding !== "identity") throw new Problem(415, "unsupported", "the body is compressed");

@@ -53,6 +53,7 @@ test("a posted value arrives, and one that is refused does not", async () => {
     await call("/state/%ff"),
   ];
   expect(refusals.map(({ status }) => status)).toEqual([400, 400, 404, 413, 413, 415, 405, 400]);
+  expect(refusals[3].text).toContain("--message-max");
   expect(await post('\ufeff{"count":\r\n2}', form)).toMatchObject({
     status: 202,
     json: { kept: false, warnings: [] },
