@@ -21,6 +21,7 @@ export async function stateBodyOf(
     const text = `${topic} has no kept values; GET /events/${topic} has its messages`;
     throw new Problem(404, "not-kept", text);
   }
+  await view.checkConvertible(topic);
   const isComplete = await view.isComplete(topic, state);
   if (key === undefined) return await listOf(view, topic, isComplete);
   const current = view.stateOf(topic)?.entry(key);

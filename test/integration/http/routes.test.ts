@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { AnswerError, Neuron, stringCodec } from "plexo";
+import { AnswerError, bytesCodec, Neuron, stringCodec } from "plexo";
 import { avroCodec } from "plexo/avro";
 import { expect, onTestFinished, test } from "vitest";
 import { brewery, openSite, Pour, Temperature } from "./site.ts";
@@ -151,4 +151,24 @@ test("/metrics is OpenMetrics only on request", async () => {
   const open = await call("/metrics", { headers: { accept: "application/openmetrics-text" } });
   expect(open.headers["content-type"]).toMatch(/^application\/openmetrics-text/);
   expect(open.text).toContain("# TYPE plexo_sent_bytes counter");
+});
+
+test("the state of a type without a JSON form is refused like a post", async () => {
+  const { program, call, untilListed } = await openSite();
+  const Photo = new Neuron("Photo", brewery, bytesCodec, { keep: true });
+  await program.transmit(Photo, Uint8Array.of(1));
+  await untilListed(Photo.name);
+  const refusal = { status: 415, text: expect.stringContaining("cannot be converted") };
+  expect(await call(`/topics/${Photo.name}`, { body })).toMatchObject(refusal);
+  expect(await call(`/state/${Photo.name}`)).toMatchObject(refusal);
+});
+
+test("the list of routes has publishing by GET only if a topic allows it", async () => {
+  const listOf = async (options = {}) => (await (await openSite(options)).call("/state")).text;
+  expect(await listOf()).toContain("POST /topics/TOPIC");
+  expect(await listOf()).not.toContain("GET /topics/TOPIC");
+  const publishTokens = { [Temperature.name]: "token-of-the-left-tank" };
+  expect(await listOf({ publishByGet: [Temperature.name], publishTokens })).toContain(
+    "GET /topics/TOPIC",
+  );
 });
