@@ -114,14 +114,20 @@ describe("an incident without a listener", () => {
         "a message was dropped as undecodable: no JSON (dev.X.json, test)",
         "a message was dropped as unsendable: dev.X.json is too long (test)",
         "a message was dropped: duplicate (dev.X.json, test, from 10.0.0.7:5580)",
-      ].map((text) => [text, { type: "PlexoIncident" }]),
+      ].map((text) => [text, { type: "PlexoIncident", code: "dropped" }]),
     );
+  });
+
+  test("has its kind and code as the code of its warning", () => {
+    reportUnheard(failureIncident("connection-failed", "no peer", undefined, "cannot-connect"));
+    expect(warnings.mock.calls[0][1]).toMatchObject({ code: "connection-failed cannot-connect" });
   });
 
   test("has the line of the program where a reactant failed below its warning", () => {
     reportUnheard(failureIncident("reactant-failed", "a reactant failed", new Error("no tank")));
     expect(warnings).toHaveBeenCalledWith("a reactant failed: no tank", {
       type: "PlexoIncident",
+      code: "reactant-failed",
       detail: expect.stringMatching(/^ +at .*incident\.test\.ts:\d+/),
     });
   });

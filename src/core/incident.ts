@@ -318,6 +318,7 @@ export type IncidentListener = (incident: Incident) => void;
 export function reportUnhandled(incident: Incident): void {
   publishUnhandled(incident, () => ({
     kind: incident.kind,
+    code: incident.code,
     subject: subjectOfIncident(incident),
     text: onOneLine(textOfIncident(incident)),
     detail: framesOfIncident(incident).join("\n"),

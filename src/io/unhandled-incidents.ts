@@ -16,6 +16,7 @@ let suppressedCount = 0;
 /** An incident as a warning. */
 export interface Warning {
   readonly kind: string;
+  readonly code: string | undefined;
   /** Equal for warnings of one kind that repeat each other. */
   readonly subject: string;
   readonly text: string;
@@ -37,7 +38,7 @@ export function publishUnhandled(message: unknown, warning: () => Warning): void
     incidents.publish(message);
     return;
   }
-  const { kind, subject, text, detail } = warning();
+  const { kind, code, subject, text, detail } = warning();
   const nowMs = performance.now();
   if (!repeats.isNew(kind, subject) && nowMs < nextWarningMs) {
     suppressedCount += 1;
@@ -46,7 +47,7 @@ export function publishUnhandled(message: unknown, warning: () => Warning): void
   nextWarningMs = nowMs + warningIntervalMs;
   const more = suppressedCount === 0 ? "" : ` (and ${suppressedCount} more since the last warning)`;
   suppressedCount = 0;
-  warn(text + more, detail);
+  warn(text + more, detail, code === undefined ? kind : `${kind} ${code}`);
 }
 
 /** Forgets earlier warnings, for tests that share a process. */
@@ -56,11 +57,17 @@ export function resetWarnings(): void {
   suppressedCount = 0;
 }
 
-export function warn(text: string, detail = ""): void {
+/** @param code Node prints it in brackets. */
+export function warn(text: string, detail = "", code?: string): void {
   const type = "PlexoIncident";
   if (globalThis.process?.emitWarning !== undefined) {
-    process.emitWarning(text, { type, ...(detail === "" ? {} : { detail }) });
+    process.emitWarning(text, {
+      type,
+      ...(code && { code }),
+      ...(detail === "" ? {} : { detail }),
+    });
   } else {
-    console.warn(`${type}: ${text}${detail === "" ? "" : `\n${detail}`}`);
+    const label = code === undefined ? "" : `[${code}] `;
+    console.warn(`${type}: ${label}${text}${detail === "" ? "" : `\n${detail}`}`);
   }
 }
