@@ -38,7 +38,10 @@ export const readyOptionTable: OptionTable<ReadyOptions> = {
   signal: "an AbortSignal",
 };
 
-export const flushOptionTable: OptionTable<FlushOptions> = { signal: "an AbortSignal" };
+export const flushOptionTable: OptionTable<FlushOptions> = withUnlisted<OptionTable<FlushOptions>>(
+  { signal: "an AbortSignal", since: "a number" },
+  "since",
+);
 
 const closeOptionTable: OptionTable<CloseOptions> = { lingerMs: "a number" };
 

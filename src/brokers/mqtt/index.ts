@@ -390,8 +390,8 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
    *   flush, or the connection breaks meanwhile, or cannot be made.
    * @throws {ClosedError} (rejects) if the ganglion is closed first.
    */
-  protected override flushed(signal: AbortSignal | undefined): Promise<void> {
-    return this.#pauses.flush(() => this.#refusals.check(() => this.#sent(signal)));
+  protected override flushed(signal: AbortSignal | undefined, since?: number): Promise<void> {
+    return this.#pauses.flush(() => this.#refusals.check(() => this.#sent(signal), since), since);
   }
 
   async #sent(signal: AbortSignal | undefined): Promise<void> {

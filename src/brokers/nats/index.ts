@@ -366,8 +366,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
    *   connection breaks meanwhile, or cannot be made.
    * @throws {ClosedError} (rejects) if the ganglion is closed first.
    */
-  protected override flushed(signal: AbortSignal | undefined): Promise<void> {
-    return this.#pauses.flush(() => this.#refusals.check(() => this.#sent(signal)));
+  protected override flushed(signal: AbortSignal | undefined, since?: number): Promise<void> {
+    return this.#pauses.flush(() => this.#refusals.check(() => this.#sent(signal), since), since);
   }
 
   async #sent(signal: AbortSignal | undefined): Promise<void> {

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { lossMark } from "../../core/loss-mark.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
 import { Refusals } from "./refusals.ts";
 
@@ -24,4 +25,14 @@ test("an earlier flush does not take the refusal of a later message from its sen
   sent.open();
   await earlier.catch(() => {});
   await expect(refusals.check(atOnce)).rejects.toThrow("denied");
+});
+
+test("a flush for one caller reports only a refusal after its mark, and consumes none", async () => {
+  const refusals = new Refusals();
+  const before = lossMark();
+  refusals.add("a.B.json", new Error("denied"));
+  await refusals.check(atOnce, lossMark());
+  await expect(refusals.check(atOnce, before)).rejects.toThrow("denied");
+  await expect(refusals.check(atOnce)).rejects.toThrow("denied");
+  await expect(refusals.check(atOnce, before)).rejects.toThrow("denied");
 });

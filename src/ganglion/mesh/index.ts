@@ -253,9 +253,9 @@ export class MeshGanglion extends PublishingGanglion {
     return this.#wasHandled.get(impulse) ?? super.isHandled(impulse);
   }
 
-  protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
+  protected override async flushed(signal: AbortSignal | undefined, since?: number): Promise<void> {
     await this.#startQueue?.passed(signal);
-    await super.flushed(signal);
+    await super.flushed(signal, since);
   }
 
   // Subscriptions and control messages.

@@ -1,10 +1,12 @@
 /** A full handler holds back only its type, and `flush` and `close` tell the truth. */
 // @module-tag long
+
 import { bytesCodec, Neuron, openGanglion, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { describe, expect, test } from "vitest";
 import { sleep, useSimulatedHost } from "../../../test/support/simulated/host.ts";
 import { quietPlexus } from "../../../test/support/wired.ts";
+import { lossMark } from "../../core/loss-mark.ts";
 
 useSimulatedHost();
 const Image = new Neuron("Image", "dev.rig", bytesCodec);
@@ -129,6 +131,9 @@ test("flush rejects once if a stalled subscriber has lost messages", async () =>
   await robot.ready(Image, { receivers: 2 });
   for (let left = 200; left > 0; left--) await robot.transmit(Image, image);
   callMs = 0;
+  // A server's flush for a later message neither reports that loss nor consumes it.
+  await robot.flush({ since: lossMark() });
+  await expect(robot.flush({ since: 0 })).rejects.toThrow("has not kept up");
   await expect(robot.flush()).rejects.toThrow("has not kept up");
   await expect(robot.flush()).resolves.toBeUndefined();
 });

@@ -397,8 +397,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
    *   non-plexo peer has neither answered nor read anything, or a slow local reactant has paused
    *   reading, or if a pause of this process has cost a message since the last flush.
    */
-  protected override flushed(signal: AbortSignal | undefined): Promise<void> {
-    return this.pauses.flush(() => this.#sent(signal));
+  protected override flushed(signal: AbortSignal | undefined, since?: number): Promise<void> {
+    return this.pauses.flush(() => this.#sent(signal), since);
   }
 
   async #sent(signal: AbortSignal | undefined): Promise<void> {

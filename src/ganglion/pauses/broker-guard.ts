@@ -73,11 +73,11 @@ export class BrokerGuard {
   };
 
   /** See `PauseGuard.flush`. */
-  flush(flushed: () => Promise<void>): Promise<void> {
+  flush(flushed: () => Promise<void>, since?: number): Promise<void> {
     const count = this.#ownCount;
     return this.#guard.flush(async () => {
       await flushed();
       this.#flushedCount = Math.max(this.#flushedCount, count);
-    });
+    }, since);
   }
 }

@@ -6,6 +6,7 @@
  * So each connection is suspect until it answers a probe or ends. It is not simply closed: the peer may
  * have a longer timeout, or have been paused too, and closing would lose the peer's messages.
  */
+import { numberLoss } from "../../core/loss-mark.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { areTimersFake } from "../../io/fake-timers.ts";
 import { nextImmediate } from "../../io/immediate.ts";
@@ -51,6 +52,7 @@ export class PauseGuard<Link> {
   #checksLeft = 0;
   #unreportedLoss: TransportError | undefined;
   #lastLoss: TransportError | undefined;
+  #lossNumber = 0;
 
   constructor(owner: PauseGuardOwner<Link>) {
     this.#owner = owner;
@@ -102,11 +104,17 @@ export class PauseGuard<Link> {
       : `broke, ${lost}`;
     const message = `the connection to ${remote} ${how}`;
     this.#lastLoss = this.#unreportedLoss = new TransportError(message, { details: { remote } });
+    this.#lossNumber = numberLoss();
   }
 
-  /** Runs a flush. @throws {TransportError} (rejects) if `lost` was called since the last one. */
-  async flush(flushed: () => Promise<void>): Promise<void> {
+  /** Runs a flush. @throws {TransportError} (rejects) if `lost` was called since the last one, or `since`. */
+  async flush(flushed: () => Promise<void>, since?: number): Promise<void> {
     this.check();
+    if (since !== undefined) {
+      await flushed();
+      if (this.#lastLoss !== undefined && this.#lossNumber > since) throw this.#lastLoss;
+      return;
+    }
     const unreported = this.#unreportedLoss;
     const before = this.#lastLoss;
     try {

@@ -155,8 +155,8 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
    * @throws {TransportError} (rejects) if a non-plexo subscriber has neither answered nor read
    *   anything for `heartbeat.timeoutMs`, or if such a pause has cost a message since the last flush.
    */
-  protected override flushed(signal: AbortSignal | undefined): Promise<void> {
-    return this.pauses.flush(() => this.publisher.flush(this.silenceMsMax, signal));
+  protected override flushed(signal: AbortSignal | undefined, since?: number): Promise<void> {
+    return this.pauses.flush(() => this.publisher.flush(this.silenceMsMax, signal, since), since);
   }
 
   /** @internal */

@@ -444,14 +444,14 @@ export class WebSocketGanglion extends TransportGanglion {
     return this.#pauses.probing() === undefined && this.receivers() >= receivers;
   }
 
-  protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
+  protected override async flushed(signal: AbortSignal | undefined, since?: number): Promise<void> {
     let isDone = false;
     const flushed = this.#pauses
       .flush(async () => {
         await this.#link.flushed(signal);
         // The server handles its backlog also without this connection.
         if (!this.isClosing) await this.#link.backlogDelivered(signal);
-      })
+      }, since)
       .finally(() => {
         isDone = true;
         this.readinessChanged();

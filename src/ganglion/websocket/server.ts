@@ -403,8 +403,8 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
   }
 
   /** Waits for a disconnected client only if a pause of this process has disconnected it. */
-  protected override flushed(signal: AbortSignal | undefined): Promise<void> {
-    return this.#sessions.flushed(signal);
+  protected override flushed(signal: AbortSignal | undefined, since?: number): Promise<void> {
+    return this.#sessions.flushed(signal, since);
   }
 
   /** @internal An untrusted client does not prolong the close. */

@@ -4,6 +4,7 @@ import { AnswerError, NoAnswerError, type Plexus, UsageError } from "plexo";
 import type { Monitor } from "plexo/monitor";
 import type { Network, SchemaText } from "plexo/network";
 import { loadDecoder } from "plexo/schemas";
+import { lossMark } from "../../core/loss-mark.ts";
 import { idOfSchema } from "../../core/schema-identity.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Catalog } from "../catalog/catalog.ts";
@@ -81,12 +82,13 @@ async function send(
   } else if (!type.keeps(key)) {
     throw new Error(`nothing was sent: a value of ${topic} needs a key`);
   }
+  const since = lossMark();
   await catalog.publish(type, encoded, { monitor });
   const timeMs = monitor.nowMs;
   const warnings = [...encoded.warnings, ...refusalsOf(topic, encoded, network)];
   if (transportCount > 1) warnings.push(oneTransportWarning);
   // A durable value is stored by now, and outlives this process.
-  if (!type.kept?.isDurable && !(await isFlushed(catalog))) warnings.push(unflushedWarning);
+  if (!type.kept?.isDurable && !(await isFlushed(catalog, since))) warnings.push(unflushedWarning);
   return {
     timeMs,
     ...(type.kept !== undefined && { kept: key === undefined ? {} : { key } }),
@@ -95,9 +97,9 @@ async function send(
 }
 
 /** In `plexo serve`, the transports belong to the catalog's plexus, not to the console's. */
-async function isFlushed({ plexus }: Catalog): Promise<boolean> {
+async function isFlushed({ plexus }: Catalog, since: number): Promise<boolean> {
   try {
-    await plexus.flush({ signal: AbortSignal.timeout(flushMsMax) });
+    await plexus.flush({ signal: AbortSignal.timeout(flushMsMax), since });
     return true;
   } catch {
     return false;

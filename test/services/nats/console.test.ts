@@ -1,5 +1,10 @@
 /** `plexo console` with a NATS server. */
-import { expect, test } from "vitest";
+import { openGanglion } from "plexo";
+import { Monitor } from "plexo/monitor";
+import { expect, onTestFinished, test } from "vitest";
+import { Catalog } from "../../../src/server/catalog/catalog.ts";
+import { createCommands } from "../../../src/server/console/commands.ts";
+import { Bubble, plexusOf, Temperature } from "../../integration/http/site.ts";
 import { expectFullUse, troublesOf } from "../../support/console/brewery.ts";
 import { startProgram } from "../../support/console/network.ts";
 import { startConsole } from "../../support/console/running-console.ts";
@@ -14,4 +19,22 @@ test("the console observes and sends, and shows an outage while it lasts", async
   await expect.poll(() => troublesOf(running)).toEqual([expect.stringContaining(server.address)]);
   await server.restart();
   await expect.poll(() => troublesOf(running)).toEqual([]);
+});
+
+test("Send does not warn of the earlier loss of another sender's message", async () => {
+  const server = await startServer();
+  const plexus = plexusOf("server", [await openGanglion(`nats://${server.address}`)]);
+  const monitor = new Monitor(plexus, { onEvent: () => {} });
+  onTestFinished(() => monitor.close());
+  const catalog = new Catalog(plexus, { types: [Temperature] });
+  catalog.learnFrom(monitor);
+  await plexus.flush();
+  server.halt();
+  await plexus.transmit(Bubble, { count: 1 });
+  await server.stop("SIGKILL");
+  await expect.poll(() => plexus.stats().dropped.unconfirmed).toBeGreaterThan(0);
+  await server.restart();
+  const { send } = createCommands({ plexus, monitor, catalog, transportCount: 1 });
+  const sent = await send({ topic: Temperature.name, json: '{"tank":"A","degrees":1}' });
+  expect(sent.warnings).toBeUndefined();
 });

@@ -3,7 +3,7 @@ import { Neuron, openGanglion } from "plexo";
 import { serveHttp } from "plexo/http";
 import { messageSchema, protobufCodec } from "plexo/protobuf";
 import { expect, onTestFinished, test } from "vitest";
-import { brewery, clientOf, plexusOf } from "../../integration/http/site.ts";
+import { Bubble, brewery, clientOf, plexusOf } from "../../integration/http/site.ts";
 import { startServer } from "./server.ts";
 
 function heatWith(...fields: string[]) {
@@ -39,4 +39,20 @@ test("the value of a sender that has ended is read by its own field numbers", as
   await expect
     .poll(async () => (await call(`/state/${Heat.name}/A`)).json.value)
     .toEqual({ tank: "A", actual: 20 });
+});
+
+test("a post does not fail for an earlier loss, which the program's own flush still reports", async () => {
+  const broker = await startServer();
+  const plexus = plexusOf("gateway", [await openGanglion(`nats://${broker.address}`)]);
+  const server = await serveHttp(plexus, "http://127.0.0.1:0?bind", { types: [Bubble] });
+  onTestFinished(() => server.close());
+  const post = () => clientOf(server.url).call(`/topics/${Bubble.name}`, { body: { count: 2 } });
+  expect((await post()).status).toBe(202);
+  broker.halt();
+  await plexus.transmit(Bubble, { count: 1 });
+  await broker.stop("SIGKILL");
+  await expect.poll(() => plexus.stats().dropped.unconfirmed).toBeGreaterThan(0);
+  await broker.restart();
+  expect((await post()).status).toBe(202);
+  await expect(plexus.flush()).rejects.toThrow("since the last flush may be lost");
 });
