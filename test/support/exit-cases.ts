@@ -37,6 +37,7 @@ export async function expectExitWarning(
     await Promise.all([plexus.ready(First), plexus.ready(Last)]);
     await plexus.transmit(First, 0);
     await plexus.flush();
-    for (let count = 0; count < 10; count++) await plexus.transmit(Last, count)`);
+    // An awaited \`transmit\` may let the sockets run, so that nothing is left to report.
+    for (let count = 0; count < 10; count++) void plexus.transmit(Last, count)`);
   expect(stderr).toBe(exitWarning);
 }
