@@ -141,18 +141,12 @@ const messages: readonly Confirmation[] = [
     name: "Python's close, with a private server",
     results: {
       "mesh slow": "holds",
-      "mesh stalled": "warning",
+      "mesh stalled": "error",
       "stream slow": "holds",
     },
     async prepare(site) {
       const python = await joinPython(site);
-      return {
-        async confirm() {
-          await python.transmit(Sample, a);
-          await python.close();
-          return python.reports.filter((line) => line.includes("may not have arrived"));
-        },
-      };
+      return { confirm: () => python.transmit(Sample, a).then(() => python.close()) };
     },
   },
   {
