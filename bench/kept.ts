@@ -17,7 +17,7 @@ import { tell } from "./results-file.ts";
 import { npmVersion } from "./versions.ts";
 
 const isQuick = process.argv.includes("--quick");
-const rounds = isQuick ? 1 : 5;
+const rounds = isQuick ? 1 : 3;
 const [natsProgram, mqttProgram] = [await setUpNatsServer(), await setUpMosquitto()];
 await using natsServer = await NatsServer.start(natsProgram.file, { jetstream: true });
 await using broker = await Broker.start(mqttProgram);

@@ -14,7 +14,7 @@ import { npmVersion } from "./versions.ts";
 import { throughput } from "./wire/throughput.ts";
 
 const isQuick = process.argv.includes("--quick");
-const rounds = isQuick ? 1 : 5;
+const rounds = isQuick ? 1 : 3;
 const program = await setUpMosquitto();
 await using broker = await Broker.start(program);
 const made = `Made by \`npm run bench -- mqtt\` on ${machine}, ${rounds} rounds, MQTT.js ${npmVersion("mqtt")} and mosquitto ${program.version}.`;

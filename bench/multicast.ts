@@ -17,7 +17,7 @@ import { tell } from "./results-file.ts";
 import { throughput } from "./wire/throughput.ts";
 
 const isQuick = process.argv.includes("--quick");
-const rounds = isQuick ? 1 : 5;
+const rounds = isQuick ? 1 : 3;
 const made = `Made by \`npm run bench -- multicast\` on ${machine}.`;
 
 const parts: Readonly<Record<string, () => Promise<readonly Section[]>>> = {

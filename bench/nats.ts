@@ -17,7 +17,7 @@ import { npmVersion } from "./versions.ts";
 import { throughput } from "./wire/throughput.ts";
 
 const isQuick = process.argv.includes("--quick");
-const rounds = isQuick ? 1 : 5;
+const rounds = isQuick ? 1 : 3;
 const scale = isQuick ? 0.25 : 1;
 const { file, version } = await setUpNatsServer();
 await using server = await NatsServer.start(file, { jetstream: true });

@@ -15,7 +15,7 @@ import { type Entrant, nodeEntrant } from "./wire/entrant.ts";
 import { runEnds } from "./wire/run-ends.ts";
 
 const isQuick = process.argv.includes("--quick");
-const rounds = isQuick ? 1 : 5;
+const rounds = isQuick ? 1 : 3;
 const { file, version } = await setUpNatsServer();
 await using server = await NatsServer.start(file);
 const libraries = ["@nats-io/transport-node", "@grpc/grpc-js", "moleculer"].map(

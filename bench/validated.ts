@@ -41,7 +41,7 @@ for (const [transport, at] of Object.entries(transports)) {
   const job: Job = {
     name: `plexo, ${transport}`,
     ...at(await freePort()),
-    rounds: isQuick ? 1 : 5,
+    rounds: isQuick ? 1 : 3,
     runMs: isQuick ? 20 : 400,
   };
   const { stdout } = await promisify(execFile)(process.execPath, [program, JSON.stringify(job)], {
@@ -69,4 +69,4 @@ const sections = kinds.map(
 await tell(sections, { keeps: !isQuick });
 const isLinux = process.platform === "linux";
 if (isLinux)
-  await tell(await keyValueResults(isQuick ? 1 : 7, isQuick ? 0.05 : 1), { keeps: !isQuick });
+  await tell(await keyValueResults(isQuick ? 1 : 3, isQuick ? 0.05 : 1), { keeps: !isQuick });

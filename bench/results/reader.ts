@@ -90,6 +90,8 @@ function table(head: readonly string[], rows: readonly string[][], textCount: nu
   return [head, rule, ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }
 
+export class MissingResult extends Error {}
+
 function missing(what: string): Error {
-  return new Error(`there is no saved result for "${what}"; run npm run bench -- results`);
+  return new MissingResult(`there is no saved result for "${what}"; run npm run bench -- results`);
 }

@@ -43,123 +43,139 @@ const headline: readonly Comparison[] = [
   ["", oneWay, "plexo raw", "pyplexo"],
   ["", oneWay, "plexo raw", "bare node:net"],
   ["TCP, typed JSON, messages/s", oneWay, "plexo typed JSON", "bare node:net, JSON"],
-  ["16 subscribers, messages/s", pubSub, "plexo raw", "zeromq PUB/SUB"],
-  ["", pubSub, "plexo raw", "nats.js"],
   ["request/reply, µs", request, "plexo ask", "Moleculer"],
   ["", request, "plexo ask", "nats.js request"],
   ["", request, "plexo ask", "gRPC-js"],
-  ["through NATS, messages/s", "NATS, one way, 64 B", "plexo raw, NATS", "nats.js"],
-  ["into JetStream, messages/s", "JetStream, publish, 64 B", "plexo raw, stream", "nats.js"],
-  ["through MQTT, messages/s", "MQTT, one way, 64 B, QoS 0", "plexo raw, QoS 0", "MQTT.js, QoS 0"],
   ["1,000 retained values, ms", newcomer, "plexo, pub/sub", "MQTT"],
   ["durable updates/s", "Durable values, updates", "plexo", "mosquitto"],
   ["", "Durable values, updates", "plexo", "NATS bucket"],
   ["a killed publisher is noticed, ms", killed, "plexo, pub/sub", "MQTT"],
 ];
 
-/** The tables by the names under which the page includes them. */
-export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Record<string, string>> {
+/** The tables by the names under which the page includes them. Each can throw `MissingResult`. */
+export function pageTables(
+  results: ReadonlyMap<string, Result>,
+): Readonly<Record<string, () => string>> {
   const read = new ResultReader(results);
   const libraries = ["moleculer", "@grpc/grpc-js", "mqtt"].map(
     (name) => `${name} ${npmVersion(name)}`,
   );
-  const epgm = read.text("EPGM, at most 100 Mbit/s").split("\n");
   return {
-    quickstart: quickstartTable(read),
-    headline: read.ratios(headline),
-    "set-up": `Machine: ${machine}.\n\nPeers: ${[read.text("Peers"), ...libraries].join("; ")}.`,
-    "in-process": read.matrix("library", {
-      "1 subscriber": "In-process, 1 reactant",
-      "10 subscribers": "In-process, 10 reactants",
-    }),
-    types: read.matrix("types", { "ns per message": "10,000 types on one plexus" }),
-    pair: read.matrix("library", {
-      "64 B": oneWay,
-      "1 kB": "TCP pair, one way, 1024 B",
-      "round trip, µs": "TCP pair, round trip, 64 B",
-    }),
-    "pub-sub": read.matrix("library", {
-      "1 subscriber": "Pub/sub, 1 subscriber, 64 B",
-      "16 subscribers": pubSub,
-      "10,000 types": "Pub/sub, 1 subscriber of 10,000 types, 64 B",
-    }),
-    requests: read.matrix("library", {
-      "1 in flight": request,
-      "100 in flight": "Requests, 100 open at once",
-      "10,000 in flight": "Requests, 10,000 open at once",
-    }),
-    nats: read.matrix("client", {
-      "64 B": "NATS, one way, 64 B",
-      "1 kB": "NATS, one way, 1024 B",
-      "round trip, µs": "NATS, round trip, 64 B",
-    }),
-    jetstream: read.matrix("client", {
-      "64 B": "JetStream, publish, 64 B",
-      "1 kB": "JetStream, publish, 1024 B",
-    }),
-    order: read.matrix("order", {
-      "one server": "JetStream, order, one server",
-      "a cluster of three": "JetStream, order, a cluster of three",
-    }),
-    "nats-requests": read.text(natsRequestsTitle),
-    workers: workersTable(read),
-    mqtt: read.matrix("client", {
-      "QoS 0": "MQTT, one way, 64 B, QoS 0",
-      "QoS 1": "MQTT, one way, 64 B, QoS 1",
-    }),
-    validated: validatedTable(read),
-    "key-value": keyValueTable(read),
-    clients: clientsTable(read),
-    "client-payloads": read.text(clientPayloadsTitle),
-    "large-state": read.text(largeStateTitle),
-    devices: read.text(devicesTitle),
-    "kept-types": read.text(keptTypesTitle),
-    settings: read.text(settingsTitle),
-    websocket: webSocketTable(read),
-    console: consoleTables(read),
-    fleet: ["Fleet", "Fleet: restart", "Fleet: restart-mqtt"]
-      .map((title) => read.text(title))
-      .join("\n\n"),
-    record: read.text(recordTitle),
-    playback: read.text(playbackTitle),
-    history: read.text(historyTitle),
-    year: read.text(yearTitle),
-    "python-client": read.text(pythonClientTitle),
-    "catch-up": read.text(catchUpTitle),
-    multicast: read.matrix("transport", {
-      "64 B, 1 receiver": "Multicast, 1 receiver, 64 B",
-      "64 B, 3 receivers": "Multicast, 3 receivers, 64 B",
-      "1 kB, 1 receiver": "Multicast, 1 receiver, 1024 B",
-      "1 kB, 3 receivers": "Multicast, 3 receivers, 1024 B",
-    }),
-    "multicast-bytes": bytesTable(read),
-    mesh: meshTables(read),
-    http: read.text("HTTP gateway"),
-    ready: read.matrix("types", { ms: "Multicast, until types are ready" }),
-    quiet: read.matrix("program", {
-      "packets/s": "Multicast, idle programs with a state, packets",
-      "CPU time, ms/s": "Multicast, idle programs with a state, CPU time",
-    }),
-    ls: read.matrix("network", { "`plexo ls`, ms": "Multicast, plexo ls" }),
-    epgm: epgm.filter((row, index) => index < 2 || row.includes("B | 3 |")).join("\n"),
-    state: read.matrix("transport", {
-      "snapshot, from the start": newcomer,
-      "snapshot, once connected": "Kept values, a newcomer, connected",
-      killed,
-      blocked: "Kept values, until a halted sender's are stale",
-    }),
-    durable: read.matrix("store", {
-      "updates/s": "Durable values, updates",
-      "ready to serve, ms": "Durable values, opening",
-      "all decoded, ms": "Durable values, restoring",
-      "size over live data": "Durable values, size on disk",
-    }),
-    formats: read.text("Formats: a small reading"),
-    validation: read.matrix("decoder", { ns: "JSON decode with schema validation" }),
-    "start-up": read.matrix("what", {
-      "import, ms": "Start-up",
-      "first message over multicast, ms": "Multicast, cold start",
-      "heap, bytes": "Heap of an idle type",
-    }),
+    quickstart: () => quickstartTable(read),
+    headline: () => read.ratios(headline),
+    "set-up": () =>
+      `Machine: ${machine}.\n\nPeers: ${[read.text("Peers"), ...libraries].join("; ")}.`,
+    "in-process": () =>
+      read.matrix("library", {
+        "1 subscriber": "In-process, 1 reactant",
+        "10 subscribers": "In-process, 10 reactants",
+      }),
+    types: () => read.matrix("types", { "ns per message": "10,000 types on one plexus" }),
+    pair: () =>
+      read.matrix("library", {
+        "64 B": oneWay,
+        "1 kB": "TCP pair, one way, 1024 B",
+        "round trip, µs": "TCP pair, round trip, 64 B",
+      }),
+    "pub-sub": () =>
+      read.matrix("library", {
+        "1 subscriber": "Pub/sub, 1 subscriber, 64 B",
+        "16 subscribers": pubSub,
+        "10,000 types": "Pub/sub, 1 subscriber of 10,000 types, 64 B",
+      }),
+    requests: () =>
+      read.matrix("library", {
+        "1 in flight": request,
+        "100 in flight": "Requests, 100 open at once",
+        "10,000 in flight": "Requests, 10,000 open at once",
+      }),
+    nats: () =>
+      read.matrix("client", {
+        "64 B": "NATS, one way, 64 B",
+        "1 kB": "NATS, one way, 1024 B",
+        "round trip, µs": "NATS, round trip, 64 B",
+      }),
+    jetstream: () =>
+      read.matrix("client", {
+        "64 B": "JetStream, publish, 64 B",
+        "1 kB": "JetStream, publish, 1024 B",
+      }),
+    order: () =>
+      read.matrix("order", {
+        "one server": "JetStream, order, one server",
+        "a cluster of three": "JetStream, order, a cluster of three",
+      }),
+    "nats-requests": () => read.text(natsRequestsTitle),
+    workers: () => workersTable(read),
+    mqtt: () =>
+      read.matrix("client", {
+        "QoS 0": "MQTT, one way, 64 B, QoS 0",
+        "QoS 1": "MQTT, one way, 64 B, QoS 1",
+      }),
+    validated: () => validatedTable(read),
+    "key-value": () => keyValueTable(read),
+    clients: () => clientsTable(read),
+    "client-payloads": () => read.text(clientPayloadsTitle),
+    "large-state": () => read.text(largeStateTitle),
+    devices: () => read.text(devicesTitle),
+    "kept-types": () => read.text(keptTypesTitle),
+    settings: () => read.text(settingsTitle),
+    websocket: () => webSocketTable(read),
+    console: () => consoleTables(read),
+    fleet: () =>
+      ["Fleet", "Fleet: restart", "Fleet: restart-mqtt"]
+        .map((title) => read.text(title))
+        .join("\n\n"),
+    record: () => read.text(recordTitle),
+    playback: () => read.text(playbackTitle),
+    history: () => read.text(historyTitle),
+    year: () => read.text(yearTitle),
+    "python-client": () => read.text(pythonClientTitle),
+    "catch-up": () => read.text(catchUpTitle),
+    multicast: () =>
+      read.matrix("transport", {
+        "64 B, 1 receiver": "Multicast, 1 receiver, 64 B",
+        "64 B, 3 receivers": "Multicast, 3 receivers, 64 B",
+        "1 kB, 1 receiver": "Multicast, 1 receiver, 1024 B",
+        "1 kB, 3 receivers": "Multicast, 3 receivers, 1024 B",
+      }),
+    "multicast-bytes": () => bytesTable(read),
+    mesh: () => meshTables(read),
+    http: () => read.text("HTTP gateway"),
+    ready: () => read.matrix("types", { ms: "Multicast, until types are ready" }),
+    quiet: () =>
+      read.matrix("program", {
+        "packets/s": "Multicast, idle programs with a state, packets",
+        "CPU time, ms/s": "Multicast, idle programs with a state, CPU time",
+      }),
+    ls: () => read.matrix("network", { "`plexo ls`, ms": "Multicast, plexo ls" }),
+    epgm: () =>
+      read
+        .text("EPGM, at most 100 Mbit/s")
+        .split("\n")
+        .filter((row, index) => index < 2 || row.includes("B | 3 |"))
+        .join("\n"),
+    state: () =>
+      read.matrix("transport", {
+        "snapshot, from the start": newcomer,
+        "snapshot, once connected": "Kept values, a newcomer, connected",
+        killed,
+        blocked: "Kept values, until a halted sender's are stale",
+      }),
+    durable: () =>
+      read.matrix("store", {
+        "updates/s": "Durable values, updates",
+        "ready to serve, ms": "Durable values, opening",
+        "all decoded, ms": "Durable values, restoring",
+        "size over live data": "Durable values, size on disk",
+      }),
+    formats: () => read.text("Formats: a small reading"),
+    validation: () => read.matrix("decoder", { ns: "JSON decode with schema validation" }),
+    "start-up": () =>
+      read.matrix("what", {
+        "import, ms": "Start-up",
+        "first message over multicast, ms": "Multicast, cold start",
+        "heap, bytes": "Heap of an idle type",
+      }),
   };
 }
