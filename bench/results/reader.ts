@@ -50,10 +50,10 @@ export class ResultReader {
   matrix(corner: string, columns: Readonly<Record<string, string>>): string {
     const sections = Object.values(columns).map((title) => this.#section(title));
     const names = new Set(sections.flatMap(({ figures }) => [...figures.keys()]));
-    const rows = [...names].map((name) => [
-      name,
-      ...sections.map(({ figures }) => cell(figures.get(name))),
-    ]);
+    // A bound is a target, not a measurement.
+    const rows = [...names]
+      .filter((name) => !name.startsWith("the bound"))
+      .map((name) => [name, ...sections.map(({ figures }) => cell(figures.get(name)))]);
     return table([corner, ...Object.keys(columns)], rows, 1);
   }
 }
