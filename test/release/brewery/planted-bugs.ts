@@ -27,7 +27,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: "post-never-confirmed",
     check: "a valid value is accepted on a calm path",
-    code: "isPartial ? this.#flushConnected() : this.#plexus.flush()",
+    code: "isPartial ? this.#flushConnected(since) : this.#plexus.flush({ since })",
     broken: "new Promise(() => {})",
   },
   {
