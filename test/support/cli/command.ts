@@ -4,6 +4,7 @@ import { once } from "node:events";
 import process from "node:process";
 import type { Readable } from "node:stream";
 import { BuiltPackage } from "../built-package.ts";
+import { withoutOtherMeshes } from "./other-meshes.ts";
 
 export interface StartOptions {
   /** A file for the standard output. Default: `RunningCommand.stdout` collects it. */
@@ -56,7 +57,7 @@ export class RunningCommand {
       fileBlocksMax !== undefined ? limited : stdout !== undefined ? redirected : node;
     this.child = spawn(file, rest, { cwd: options.cwd, env: { ...process.env, ...options.env } });
     this.stdout = new Text(this.child.stdout);
-    this.stderr = new Text(this.child.stderr);
+    this.stderr = new Text(this.child.stderr, withoutOtherMeshes);
     this.exitCode = once(this.child, "close").then(([code]) =>
       typeof code === "number" ? code : undefined,
     );
@@ -67,8 +68,10 @@ export class RunningCommand {
 class Text {
   #text = "";
   #look = (): void => {};
+  readonly #filter: (text: string) => string;
 
-  constructor(stream: Readable) {
+  constructor(stream: Readable, filter = (text: string): string => text) {
+    this.#filter = filter;
     stream.setEncoding("utf8").on("data", (text: string) => {
       this.#text += text;
       this.#look();
@@ -76,11 +79,11 @@ class Text {
   }
 
   get lines(): string[] {
-    return this.#text.split("\n").slice(0, -1);
+    return String(this).split("\n").slice(0, -1);
   }
 
   toString(): string {
-    return this.#text;
+    return this.#filter(this.#text);
   }
 
   /** Resolves when there are `count` lines. */

@@ -5,6 +5,7 @@ import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { run } from "../../../src/cli/program.ts";
 import { Interruption, type Shell } from "../../../src/cli/shell.ts";
+import { withoutOtherMeshes } from "./other-meshes.ts";
 
 export interface Outcome {
   readonly exitCode: number;
@@ -52,7 +53,7 @@ export class TestShell implements Shell {
     this.stdout.end();
     this.stderr.end();
     const [stdout, stderr] = await printed;
-    return { exitCode, stdout, stderr: withoutWaitingHints(stderr) };
+    return { exitCode, stdout, stderr: withoutOtherMeshes(withoutWaitingHints(stderr)) };
   }
 
   /** Resolves when what it has printed from now on matches. */
