@@ -3,7 +3,6 @@ import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
 import { NatsGanglion } from "../../../src/brokers/nats/index.ts";
@@ -128,17 +127,39 @@ async function startOnSmallDisk(context) {
   const acked = async () => (await info()).ack_floor.stream_seq;
   await sendUpTo(10);
   await expect.poll(acked, patiently).toBe(10);
-  return { disk, path, recorder, info, acked, sendUpTo, close };
+  const signals = await watchSignals(address, (await info()).name);
+  return { disk, path, recorder, info, acked, signals, sendUpTo, close };
+}
+
+/** What a consumer tells the server about each message, by its sequence number in the stream. */
+async function watchSignals(address, consumer) {
+  const client = await connect({ servers: address });
+  onTestFinished(() => client.close());
+  const signals = new Map();
+  client.subscribe(`$JS.ACK.BREWERY.${consumer}.>`, {
+    callback: (_error, message) => {
+      const sequence = Number(message.subject.split(".").at(-4));
+      signals.set(sequence, [...(signals.get(sequence) ?? []), message.string()]);
+    },
+  });
+  await client.flush();
+  return signals;
+}
+
+/** Waits until the logger has held the messages for three times `ackWaitMs`, and returned none. */
+async function expectHeld(signals, first, last) {
+  const sent = () => numbersBelow(last + 1 - first).map((n) => signals.get(first + n) ?? []);
+  await expect.poll(() => Math.min(...sent().map(({ length }) => length))).toBeGreaterThan(9);
+  expect(new Set(sent().flat())).toEqual(new Set(["+WPI"]));
 }
 
 test("messages stay unacknowledged while the disk is full, and are then logged once", async (context) => {
-  const { disk, path, info, acked, sendUpTo, close } = await startOnSmallDisk(context);
+  const { disk, path, info, acked, signals, sendUpTo, close } = await startOnSmallDisk(context);
   const other = join(disk, "other");
   expect(() => writeFileSync(other, Buffer.alloc(1e7))).toThrow("ENOSPC");
   await sendUpTo(700);
-  await sleep(3_000);
+  await expectHeld(signals, 21, 500);
   expect(await acked()).toBeLessThan(20);
-  expect(await info()).toMatchObject({ num_redelivered: 0 });
   expect((await info()).num_pending).toBeGreaterThan(100);
   rmSync(other);
   await expect.poll(acked, { timeout: 20_000 }).toBe(700);
@@ -147,15 +168,15 @@ test("messages stay unacknowledged while the disk is full, and are then logged o
 });
 
 test("messages stay unacknowledged after the log has failed", async (context) => {
-  const { disk, recorder, info, acked, sendUpTo, close } = await startOnSmallDisk(context);
+  const { disk, recorder, info, acked, signals, sendUpTo, close } = await startOnSmallDisk(context);
   // The next part cannot be created.
   spawnSync("umount", ["--lazy", disk]);
   rmSync(disk, { recursive: true });
   await recorder.write({ kind: "loss", timeMs: 0, topic: undefined, count: 1, reason: "lost" });
   await expect(recorder.closed).rejects.toThrow("cannot record");
   await sendUpTo(30);
-  await sleep(2_500);
-  expect(await info()).toMatchObject({ num_ack_pending: 20, num_redelivered: 0 });
+  await expectHeld(signals, 11, 30);
+  expect(await info()).toMatchObject({ num_ack_pending: 20 });
   await close();
   expect(await acked()).toBe(10);
 });
