@@ -453,11 +453,6 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     return this.#member && ((topic) => this.#receiver.subscribeState(topic));
   }
 
-  /** @internal */
-  protected override get separatesStates(): boolean {
-    return this.#member !== undefined;
-  }
-
   protected override junctionWants(target: TopicPattern, wanted: boolean, forStates = false): void {
     // Subscriptions are reference-counted, so a suspended one must be resumed before it ends.
     this.#calls.direct?.replicaOf(target)?.subscribe();

@@ -619,11 +619,6 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     return this.#dataPlane.subscribeState;
   }
 
-  /** @internal */
-  protected override get separatesStates(): boolean {
-    return this.#core?.subscribeState !== undefined;
-  }
-
   protected override junctionWants(target: TopicPattern, wanted: boolean, forStates = false): void {
     // Subscriptions are reference-counted, so a suspended one must be resumed before it ends.
     this.#calls.direct?.replicaOf(target)?.subscribe();

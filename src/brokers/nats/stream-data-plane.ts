@@ -33,7 +33,7 @@ import {
   messageIdOfKey,
   publishOptionsOf,
 } from "./headers.ts";
-import type { NatsLink } from "./link.ts";
+import type { NatsLink, NatsSubscription } from "./link.ts";
 import { loadJetStream } from "./load-library.ts";
 import { classifyError, consumerLimitReached, explain, isServerError } from "./server-errors.ts";
 import { CallCopies } from "./stream/call-copies.ts";
@@ -78,6 +78,14 @@ const startRetryMsMax = 1_000;
 /** A worker has made the subscriptions of a deploy this long after its first one took effect. */
 const startUpMs = 60_000;
 
+/** The sources of a topic's states, which belong to this program alone and not to its service. */
+interface StateFeed {
+  readonly consumer: StreamConsumer;
+  /** For what the consumer cannot deliver. */
+  readonly subscription: NatsSubscription;
+  userCount: number;
+}
+
 export class StreamDataPlane implements DataPlane, ConsumerOwner {
   readonly #options: CompleteStreamOptions;
   readonly #subjects: Subjects;
@@ -92,11 +100,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   readonly #consumers = new Set<StreamConsumer>();
   /** The consumers of ended subscriptions, while they return their jobs. */
   readonly #leaving = new Set<StreamConsumer>();
-  /** By topic, those of the consumers that belong to this program alone, and feed its states. */
-  readonly #stateConsumers = new Map<
-    string,
-    { readonly consumer: StreamConsumer; userCount: number }
-  >();
+  readonly #stateFeeds = new Map<string, StateFeed>();
   /** The consumers of the service before the end of their first attempt to start. */
   readonly #untried = new Set<StreamConsumer>();
   readonly #pairing = new ConsumerPairing();
@@ -382,24 +386,46 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       ackPendingMax: this.#options.inFlightMax,
       start: { deliver_policy: "new" },
     } as const;
-    // The states of nested plexuses share one consumer.
-    const shared = this.#stateConsumers.get(topic) ?? {
+    // The states of nested plexuses share one feed.
+    const shared: StateFeed = this.#stateFeeds.get(topic) ?? {
       consumer: this.#addConsumer(topic, options),
+      subscription: this.#copies.subscribeState(topic, () => this.#lacksConsumer(shared)),
       userCount: 0,
     };
     shared.userCount += 1;
-    this.#stateConsumers.set(topic, shared);
+    this.#stateFeeds.set(topic, shared);
     const end = (): void => {
       shared.userCount -= 1;
       if (shared.userCount > 0) return;
-      this.#stateConsumers.delete(topic);
+      this.#stateFeeds.delete(topic);
       this.#removeConsumer(shared.consumer);
+      void this.#link.unsubscribe(shared.subscription);
     };
-    return new Registration(end, () => this.inEffect());
+    return new Registration(end, async () => {
+      await this.inEffect();
+      // If the connection breaks, the next one starts by sending all subscriptions.
+      if (this.#lacksConsumer(shared)) await this.#link.flushed().catch(() => {});
+    });
+  }
+
+  #lacksConsumer({ consumer }: StateFeed): boolean {
+    return this.#isWorkQueue || this.#refused.has(consumer);
+  }
+
+  /** Whether the states of a topic get its new messages without the service's consumer. */
+  #hasStateCopy(topic: string): boolean {
+    const feed = this.#stateFeeds.get(topic);
+    if (feed === undefined) return false;
+    return this.#lacksConsumer(feed) ? !feed.subscription.refusal : feed.consumer.isRunning;
+  }
+
+  /** A work queue has one copy of each job, and allows only one consumer for each subject. */
+  get #isWorkQueue(): boolean {
+    return this.#provisioner.state.retention === "workqueue";
   }
 
   #isForState(consumer: StreamConsumer): boolean {
-    return this.#stateConsumers.get(consumer.target)?.consumer === consumer;
+    return this.#stateFeeds.get(consumer.target)?.consumer === consumer;
   }
 
   #addConsumer(target: TopicPattern, options = this.#options): StreamConsumer {
@@ -463,9 +489,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
             consumer.start(manager, consumer.subject, this.#provisioner.state);
           if (await this.requestTopics.tryToStart(consumer, startUncaptured)) return;
           const filter = await this.#filterOf(consumer.subject);
-          // A work queue allows only one consumer for each subject.
-          if (this.#isForState(consumer) && this.#provisioner.state.retention === "workqueue")
-            return;
+          if (this.#isForState(consumer) && this.#isWorkQueue) return;
           await consumer.start(manager, filter, this.#provisioner.state);
           if (consumer.isShared) this.#startUpEndMs ??= systemClock.nowMs() + startUpMs;
           return;
@@ -529,7 +553,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
 
   /** For its consumers. */
   hasState(topic: string): boolean {
-    return this.#stateConsumers.has(topic);
+    return this.#stateFeeds.has(topic);
   }
 
   /** For its consumers. */
@@ -570,15 +594,13 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       if (typeof synapse === "object") {
         if (this.#isForState(consumer)) return this.#receiver.toStates(synapse, message, consumer);
         const isPreferred = !this.#prefersOtherConsumer(consumer, synapse, message);
-        // A work queue has one copy of each job, for all subscribers.
-        const isPaired = consumer.isShared && this.#provisioner.state.retention !== "workqueue";
+        const isPaired = consumer.isShared && !this.#isWorkQueue;
         if (isPaired ? !consumer.isDone(message) : isPreferred) {
           const pairing = isPaired
             ? this.#pairing.of(consumer.target, synapse, isPreferred)
             : undefined;
-          const hasStateConsumer =
-            this.#stateConsumers.get(synapse.topic)?.consumer.isRunning === true;
-          return this.#receiver.toHandlers(synapse, message, consumer, hasStateConsumer, pairing);
+          const hasStateCopy = this.#hasStateCopy(synapse.topic);
+          return this.#receiver.toHandlers(synapse, message, consumer, hasStateCopy, pairing);
         }
       }
     } catch (cause) {

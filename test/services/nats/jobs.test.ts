@@ -277,17 +277,50 @@ test("each replica's state gets every change, while their handlers share the mes
   expect(seen).toEqual([numbers(11), numbers(11)]);
 });
 
-test("on a work queue, which allows no second consumer, a state gets the service's share", async () => {
-  const { server, streams, join, incidents } = await openShop();
-  await streams.add({ name: "SHOP", subjects: ["shop.>"], retention: "workqueue" });
-  const worker = await join({ service: "api" });
+test.each(["limits", "workqueue"])(
+  "a member that only reads a state gets every change and takes no job, with retention by %s",
+  async (retention) => {
+    const { server, streams, join, incidents, untilAcked } = await openShop();
+    await streams.add({ name: "SHOP", subjects: ["shop.>"], retention });
+    const Flag = typeOf("Flag", { keep: true });
+    const members = [await join({ service: "api" }), await join({ service: "api" })];
+    const handled: number[] = [];
+    await members[0].react(Flag, (n) => void handled.push(n)).ready;
+    const seen = members.map((): number[] => []);
+    for (const [index, member] of members.entries())
+      await member.react(Flag, (n) => void seen[index].push(n), { kept: true }).ready;
+    const admin = (await manage(server.address)).jetstream();
+    // More than a subscription for calls takes before it ends.
+    for (const n of numbers(150)) await admin.publish(Flag.name, String(n));
+    await expect.poll(() => seen.map((each) => each.at(-1))).toEqual([149, 149]);
+    await untilAcked("api");
+    expect([handled, ...seen]).toEqual([numbers(150), numbers(150), numbers(150)]);
+    expect(incidents).toEqual([]);
+  },
+);
+
+test("a state gets every change if its login may create no consumer", async () => {
+  const { server, join } = await openShop('publish: { deny: ["$JS.API.CONSUMER.CREATE.SHOP.>"] }');
   const Flag = typeOf("Flag", { keep: true });
-  const state = worker.state(Flag);
+  const member = await join({ service: "api" });
+  const state = member.state(Flag);
   await state.ready;
   await (await manage(server.address)).jetstream().publish(Flag.name, "7");
   await expect.poll(() => state.entry()?.value).toBe(7);
-  await worker.transmit(Order, 1, { confirm: true });
-  expect(incidents).toEqual([]);
+});
+
+test("each member's state gets a kept reply, which no stream stores", async () => {
+  const { join } = await openShop();
+  const Stock = new Question(typeOf("Count"), typeOf("Stock", { keep: true }));
+  const [store, shop] = [await join(), await join()];
+  await store.answer(Stock, (n) => n).ready;
+  const seen = [[], []];
+  for (const values of seen) {
+    const member = await join({ service: "api" });
+    await member.react(Stock.answered, (n) => void values.push(n), { kept: true }).ready;
+  }
+  for (const n of numbers(10)) await shop.ask(Stock, n);
+  await expect.poll(() => seen).toEqual([numbers(10), numbers(10)]);
 });
 
 test("requests and replies are not stored, and reach a logger of the stream", async () => {

@@ -1,10 +1,12 @@
 /**
  * Receives the requests and replies of the subscribed topics over core NATS, since no stream stores
  * them. Loggers and monitors thus see them as on any other transport. The ordinary messages of
- * `RequestTopics` come the same way.
+ * `RequestTopics` come the same way, as do those for a state that can have no consumer.
  */
 import { isPattern, type TopicPattern } from "../../../core/topic.ts";
 import { PeerError } from "../../../util/errors.ts";
+import { stateCopyOf } from "../../shared/group-member.ts";
+import type { Arrival } from "../../shared/marks.ts";
 import { MinimalSubscriptions } from "../../shared/minimal-subscriptions.ts";
 import type { DataPlaneOwner } from "../data-plane.ts";
 import { arrivalOf, isUnstored, type ReceivedMessage } from "../headers.ts";
@@ -47,24 +49,49 @@ export class CallCopies {
     );
   }
 
+  /**
+   * Subscribes outside the service, for the states of this program alone.
+   * @param lacksConsumer Whether these states also need the stored messages.
+   */
+  subscribeState(topic: string, lacksConsumer: () => boolean): NatsSubscription {
+    return this.#subscribeWhileNeeded(topic, { queue: undefined }, (message) => {
+      if (!isUnstored(message.headers) && !lacksConsumer()) return false;
+      this.#receive(message, stateCopyOf);
+      return true;
+    });
+  }
+
   #subscribe(target: TopicPattern, queue: string | undefined): NatsSubscription {
+    const denied = (): void => this.subscriptions.denied(target);
+    return this.#subscribeWhileNeeded(target, { queue, denied }, (message) => {
+      if (isUnstored(message.headers)) {
+        if (!this.#subjects.isSystemMatch(target, message.subject)) this.#receive(message);
+        return true;
+      }
+      if (!this.#requestTopics.mayBeUncaptured(this.#subjects.topicOf(message.subject)))
+        return false;
+      void this.#receiveUnlessCaptured(message);
+      return true;
+    });
+  }
+
+  /** @param take Returns false for a message that also arrives from the stream. */
+  #subscribeWhileNeeded(
+    target: TopicPattern,
+    options: Pick<NatsSubscription, "queue" | "denied">,
+    take: (message: ReceivedMessage) => boolean,
+  ): NatsSubscription {
     let isNeeded = isPattern(target);
     let storedCount = 0;
     const subscription: NatsSubscription = {
+      ...options,
       subject: this.#subjects.of(target),
-      queue,
       isOptional: true,
-      denied: () => this.subscriptions.denied(target),
       callback: (error, message) => {
         if (error !== null) return;
-        if (isUnstored(message.headers)) {
-          isNeeded = true;
-          if (!this.#subjects.isSystemMatch(target, message.subject)) this.#receive(message);
-        } else if (this.#requestTopics.mayBeUncaptured(this.#subjects.topicOf(message.subject))) {
-          void this.#receiveUnlessCaptured(message);
-        } else if (!isNeeded && ++storedCount === storedMax) {
+        if (take(message)) isNeeded = true;
+        else if (!isNeeded && ++storedCount === storedMax)
           void this.#link.unsubscribe(subscription);
-        }
       },
     };
     this.#link.subscribe(subscription);
@@ -87,11 +114,11 @@ export class CallCopies {
     if (!isCaptured) for (const each of messages) this.#receive(each);
   }
 
-  #receive(message: ReceivedMessage): void {
+  #receive(message: ReceivedMessage, address = (arrival: Arrival): Arrival => arrival): void {
     const synapse = this.#owner.synapseFor(this.#subjects.topicOf(message.subject));
     if (typeof synapse === "string") return;
     try {
-      const arrival = arrivalOf(message, synapse.topicHash);
+      const arrival = address(arrivalOf(message, synapse.topicHash));
       if (synapse.backlog.depth < backlogMax) synapse.backlog.take(arrival);
       else synapse.dropped("queue-full");
     } catch (cause) {

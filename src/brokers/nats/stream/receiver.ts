@@ -105,14 +105,14 @@ export class StreamReceiver {
 
   /**
    * Delivers a message from the consumer of a subscription.
-   * @param hasStateConsumer True if the states of the topic get their own copy.
+   * @param hasStateCopy True if the states of the topic get their own copy.
    * @throws {PeerError} if the id is invalid.
    */
   toHandlers(
     synapse: NatsSynapse,
     message: StoredMessage,
     consumer: StreamConsumer,
-    hasStateConsumer: boolean,
+    hasStateCopy: boolean,
     pairing: Pairing | undefined,
   ): StartedJob | undefined {
     const { topic, topicHash } = synapse;
@@ -138,7 +138,7 @@ export class StreamReceiver {
     const confirmed = isRedelivered ? receipt.ended().then(() => this.#flushed()) : undefined;
     const [isReplayed, isBacklog] = [consumer.isReplay(message), consumer.isBacklog(message)];
     // The states' own consumer has only what came later.
-    const isShare = hasStateConsumer && !isReplayed && !isBacklog;
+    const isShare = hasStateCopy && !isReplayed && !isBacklog;
     synapse.backlog.take({
       // Only crashes get a message beyond its last attempt. It then runs alone.
       confirmed: receipt.attempt > attemptsMax ? confirmed : undefined,
