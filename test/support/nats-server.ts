@@ -143,8 +143,8 @@ export class NatsServer implements AsyncDisposable {
     const child = this.#child;
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
     const ended = once(child, "exit");
-    // A halted process would not react to the signal.
-    this.go();
+    // A halted process would not react to another signal.
+    if (signal !== "SIGKILL") this.go();
     child.kill(signal);
     await ended;
   }

@@ -12,9 +12,10 @@ import { Network } from "plexo/network";
 import { PairGanglion } from "plexo/pair";
 import { protobufCodec } from "plexo/protobuf";
 import * as v from "valibot";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { z } from "zod";
 import { type Outcome, TestShell } from "../../support/cli/shell.ts";
+import { paceClock } from "../../support/paced-clock.ts";
 import { readingSchema } from "../../support/protobuf/shared-imports.ts";
 import { SpecimenSchema } from "../../support/protobuf/specimen_pb.ts";
 import { everything } from "../../support/protobuf/specimens.ts";
@@ -32,6 +33,9 @@ beforeAll(async () => {
   await new Network(plexus).ready;
   await plexus.close();
 });
+
+// The command waits only 3 s for the subscribers' schemas.
+beforeEach(() => paceClock());
 
 afterAll(async () => {
   await Promise.all(open.map((plexus) => plexus.close()));
@@ -77,7 +81,7 @@ function failure(message: string): Outcome {
   return { exitCode: 1, stdout: "", stderr: `plexo: ${message}\n` };
 }
 
-describe.concurrent("plexo send, with a JSON Schema", () => {
+describe("plexo send, with a JSON Schema", () => {
   const sample = z.object({ at: z.date(), raw: z.instanceof(Uint8Array), note: z.string() });
   test.each([msgpackCodec(sample), cborCodec(sample)])(
     "writes the dates and bytes of $name",
@@ -327,7 +331,7 @@ const struct =
   "  level :Float64;  # from bit 64\n  raw :Data;  # pointer 0\n}";
 const raw = Uint8Array.of(1, 2, 3);
 
-describe.concurrent("plexo send, with a codec that needs a schema", () => {
+describe("plexo send, with a codec that needs a schema", () => {
   test.each([
     [
       protobufCodec(SpecimenSchema),

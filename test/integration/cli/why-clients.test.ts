@@ -15,8 +15,6 @@ import {
   topic,
 } from "../../support/why/network.ts";
 
-const patiently = { timeout: 30_000 };
-
 async function openSite() {
   const url = `mesh://why-${randomUUID().slice(0, 8)}`;
   const serve = await startServe([url]);
@@ -30,13 +28,13 @@ test("a client's message that arrived before the observation is not lost", async
   const { url, serve, got } = await openSite();
   const page = connect(serve.socketUrl, { name: "page", token: serve.token });
   onTestFinished(() => page.close());
-  await expect
-    .poll(() => page.transmit(Temperature, 11).then(() => got.length), patiently)
-    .not.toBe(0);
+  await expect.poll(() => page.transmit(Temperature, 11).then(() => got.length)).not.toBe(0);
   // A send time that is this much later than the last arrival looks like a loss.
   await setTimeout(3_000);
-  const findings = await findingsOf(topic, url);
-  expect(findings).toContainEqual(expect.objectContaining({ cause: "idle" }));
+  let findings = [];
+  await expect
+    .poll(async () => (findings = await findingsOf(topic, url)))
+    .toContainEqual(expect.objectContaining({ cause: "idle" }));
   expect(findings.filter(({ cause }) => cause === "connection")).toEqual([]);
 });
 
@@ -48,8 +46,10 @@ test("a sender with another codec is named, although the server receives its mes
   const timer = setInterval(() => void shed.transmit(Packed, 11).catch(() => {}), 50);
   onTestFinished(() => clearInterval(timer));
   const arrives = expect.objectContaining({ cause: "arrives" });
-  await expect.poll(() => findingsOf(Packed.name, url), patiently).toContainEqual(arrives);
-  expect(await findingsOf(topic, url)).toContainEqual(
-    expect.objectContaining({ cause: "other-codec", text: expect.stringMatching(/^shed sends/) }),
-  );
+  await expect.poll(() => findingsOf(Packed.name, url)).toContainEqual(arrives);
+  await expect
+    .poll(() => findingsOf(topic, url))
+    .toContainEqual(
+      expect.objectContaining({ cause: "other-codec", text: expect.stringMatching(/^shed sends/) }),
+    );
 });

@@ -2,6 +2,7 @@
 import { Neuron, openGanglion, Plexus, Question, stringCodec } from "plexo";
 import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../support/free-port.ts";
+import { paceClock } from "../../support/paced-clock.ts";
 
 const Mode = new Neuron("Mode", "dev.brewery", stringCodec, { keep: true });
 const Greet = new Question(
@@ -10,6 +11,7 @@ const Greet = new Question(
 );
 
 async function start() {
+  paceClock();
   const url = `pair://127.0.0.1:${await freePort()}`;
   const [remote, local] = [await Plexus.open(`${url}?bind`), new Plexus()];
   onTestFinished(async () => {

@@ -1,7 +1,7 @@
 /** `plexo console` with a NATS server. */
 import { openGanglion } from "plexo";
 import { Monitor } from "plexo/monitor";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Catalog } from "../../../src/server/catalog/catalog.ts";
 import { createCommands } from "../../../src/server/console/commands.ts";
 import { Bubble, plexusOf, Temperature } from "../../integration/http/site.ts";
@@ -34,6 +34,8 @@ test("Send does not warn of the earlier loss of another sender's message", async
   await server.stop("SIGKILL");
   await expect.poll(() => plexus.stats().dropped.unconfirmed).toBeGreaterThan(0);
   await server.restart();
+  // Send gives its flush 2 s, which here include the reconnect.
+  vi.spyOn(AbortSignal, "timeout").mockReturnValue(new AbortController().signal);
   const { send } = createCommands({ plexus, monitor, catalog, transportCount: 1 });
   const sent = await send({ topic: Temperature.name, json: '{"tank":"A","degrees":1}' });
   expect(sent.warnings).toBeUndefined();

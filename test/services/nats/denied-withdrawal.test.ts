@@ -49,7 +49,7 @@ test.each(["NATS", "MQTT"])("a withdrawal that %s denies is an error", async (na
         reader.react(neuron, (each) => void got.push(each)).ready,
       ]);
     await Promise.resolve(client.transmit(neuron, 1)).catch(() => {});
-    if (!durable) await expect.poll(() => got, { timeout: 5_000 }).toEqual([1]);
+    if (!durable) await expect.poll(() => got).toEqual([1]);
     try {
       client.withdraw(neuron);
       await client.close();

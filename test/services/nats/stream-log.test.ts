@@ -162,7 +162,7 @@ test("messages stay unacknowledged while the disk is full, and are then logged o
   expect(await acked()).toBeLessThan(20);
   expect((await info()).num_pending).toBeGreaterThan(100);
   rmSync(other);
-  await expect.poll(acked, { timeout: 20_000 }).toBe(700);
+  await expect.poll(acked, patiently).toBe(700);
   await close();
   expect(await readLog(path, Level.name)).toMatchObject({ numbers: numbersBelow(700), losses: [] });
 });

@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
 import { TestShell } from "../../support/cli/shell.ts";
+import { paceClock } from "../../support/paced-clock.ts";
 import { openPython } from "./peer.ts";
 
 const subscriber = (field: string) => `
@@ -40,6 +41,8 @@ test.each([
   const url = `mesh://send-${randomUUID().slice(0, 8)}`;
   const { output } = (await openPython()).start("-c", subscriber(field), url);
   await expect.poll(() => output, { timeout: 60_000 }).toEqual({ stdout: "ready\n", stderr: "" });
+  // The command waits only 3 s for the subscriber's schema.
+  paceClock();
   const messages = Object.entries({ odd, good }).map(([id, n]) => JSON.stringify({ id, n }));
   expect(
     await new TestShell().run("send", "dev.lab.Sample.json", ...messages, "--via", url),
