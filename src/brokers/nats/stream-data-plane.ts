@@ -21,6 +21,7 @@ import { matches, type TopicPattern } from "../../core/topic.ts";
 import { BackOff } from "../../io/back-off.ts";
 import { systemClock } from "../../io/clock.ts";
 import { isCopy } from "../../protocol/requests/call-mark.ts";
+import { obtain } from "../../util/collections/obtain.ts";
 import { ClosedError, PeerError, TransportError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { type Marks } from "../shared/marks.ts";
@@ -33,7 +34,7 @@ import {
   messageIdOfKey,
   publishOptionsOf,
 } from "./headers.ts";
-import type { NatsLink, NatsSubscription } from "./link.ts";
+import type { NatsLink } from "./link.ts";
 import { loadJetStream } from "./load-library.ts";
 import { classifyError, consumerLimitReached, explain, isServerError } from "./server-errors.ts";
 import { CallCopies } from "./stream/call-copies.ts";
@@ -50,6 +51,7 @@ import { StreamReceiver } from "./stream/receiver.ts";
 import { RequestTopics } from "./stream/request-topics.ts";
 import { type Job, RetriedLetter } from "./stream/retried-letter.ts";
 import { ServiceRecord } from "./stream/service-record.ts";
+import { StateFeed } from "./stream/state-feed.ts";
 import type { StoredMessage } from "./stream/stored-message.ts";
 import { inboxPrefixDefault, type Subjects } from "./subjects.ts";
 
@@ -77,14 +79,6 @@ const subjectsByteCountMax = 2_048;
 const startRetryMsMax = 1_000;
 /** A worker has made the subscriptions of a deploy this long after its first one took effect. */
 const startUpMs = 60_000;
-
-/** The sources of a topic's states, which belong to this program alone and not to its service. */
-interface StateFeed {
-  readonly consumer: StreamConsumer;
-  /** For what the consumer cannot deliver. */
-  readonly subscription: NatsSubscription;
-  userCount: number;
-}
 
 export class StreamDataPlane implements DataPlane, ConsumerOwner {
   readonly #options: CompleteStreamOptions;
@@ -386,37 +380,21 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       ackPendingMax: this.#options.inFlightMax,
       start: { deliver_policy: "new" },
     } as const;
-    // The states of nested plexuses share one feed.
-    const shared: StateFeed = this.#stateFeeds.get(topic) ?? {
-      consumer: this.#addConsumer(topic, options),
-      subscription: this.#copies.subscribeState(topic, () => this.#lacksConsumer(shared)),
-      userCount: 0,
-    };
-    shared.userCount += 1;
-    this.#stateFeeds.set(topic, shared);
-    const end = (): void => {
-      shared.userCount -= 1;
-      if (shared.userCount > 0) return;
-      this.#stateFeeds.delete(topic);
-      this.#removeConsumer(shared.consumer);
-      void this.#link.unsubscribe(shared.subscription);
-    };
-    return new Registration(end, async () => {
-      await this.inEffect();
-      // If the connection breaks, the next one starts by sending all subscriptions.
-      if (this.#lacksConsumer(shared)) await this.#link.flushed().catch(() => {});
+    const isInService = (): boolean => this.#subscriptions.firstFor(topic) !== undefined;
+    const feed = obtain(this.#stateFeeds, topic, () => {
+      return new StateFeed(this.#addConsumer(topic, options), this.#link, (lacksConsumer) =>
+        this.#copies.subscribeState(topic, lacksConsumer, isInService),
+      );
     });
-  }
-
-  #lacksConsumer({ consumer }: StateFeed): boolean {
-    return this.#isWorkQueue || this.#refused.has(consumer);
-  }
-
-  /** Whether the states of a topic get its new messages without the service's consumer. */
-  #hasStateCopy(topic: string): boolean {
-    const feed = this.#stateFeeds.get(topic);
-    if (feed === undefined) return false;
-    return this.#lacksConsumer(feed) ? !feed.subscription.refusal : feed.consumer.isRunning;
+    feed.userCount += 1;
+    const end = (): void => {
+      feed.userCount -= 1;
+      if (feed.userCount > 0) return;
+      this.#stateFeeds.delete(topic);
+      this.#removeConsumer(feed.consumer);
+      feed.unsubscribe();
+    };
+    return new Registration(end, () => this.inEffect());
   }
 
   /** A work queue has one copy of each job, and allows only one consumer for each subject. */
@@ -424,8 +402,10 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     return this.#provisioner.state.retention === "workqueue";
   }
 
-  #isForState(consumer: StreamConsumer): boolean {
-    return this.#stateFeeds.get(consumer.target)?.consumer === consumer;
+  /** Undefined unless the consumer is one for states. */
+  #feedOf(consumer: StreamConsumer): StateFeed | undefined {
+    const feed = this.#stateFeeds.get(consumer.target);
+    return feed?.consumer === consumer ? feed : undefined;
   }
 
   #addConsumer(target: TopicPattern, options = this.#options): StreamConsumer {
@@ -436,6 +416,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     // the previous one.
     const owner = service ?? `plexo-${this.#id}-${this.#consumerCount}`;
     const consumer = new StreamConsumer({
+      ordinal: this.#consumerCount,
       target,
       subject,
       name: consumerNameOf(owner, subject),
@@ -489,13 +470,17 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
             consumer.start(manager, consumer.subject, this.#provisioner.state);
           if (await this.requestTopics.tryToStart(consumer, startUncaptured)) return;
           const filter = await this.#filterOf(consumer.subject);
-          if (this.#isForState(consumer) && this.#isWorkQueue) return;
-          await consumer.start(manager, filter, this.#provisioner.state);
+          const feed = this.#feedOf(consumer);
+          if (feed === undefined || !this.#isWorkQueue)
+            await consumer.start(manager, filter, this.#provisioner.state);
           if (consumer.isShared) this.#startUpEndMs ??= systemClock.nowMs() + startUpMs;
+          if (feed !== undefined) await feed.update();
           return;
         }
       } catch (cause) {
         this.#tried(consumer);
+        const feed = this.#feedOf(consumer);
+        if (feed !== undefined) await feed.update();
         const what = `${consumer.target} cannot be consumed from the stream ${this.#options.name}`;
         if (!consumer.isEnding) {
           const incident = failureIncident("connection-failed", what, cause, "stream-problem");
@@ -531,7 +516,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
 
   refusalOf(target: TopicPattern): Error | undefined {
     const consumer = this.#subscriptions.firstFor(target);
-    return consumer && this.#refused.get(consumer);
+    return consumer ? this.#refused.get(consumer) : this.#stateFeeds.get(target)?.refusal;
   }
 
   /** For its consumers. */
@@ -549,11 +534,6 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   /** For its consumers. */
   report(incident: Incident): void {
     this.#owner.report(incident);
-  }
-
-  /** For its consumers. */
-  hasState(topic: string): boolean {
-    return this.#stateFeeds.has(topic);
   }
 
   /** For its consumers. */
@@ -592,15 +572,19 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     }
     try {
       if (typeof synapse === "object") {
-        if (this.#isForState(consumer)) return this.#receiver.toStates(synapse, message, consumer);
+        const feed = this.#stateFeeds.get(synapse.topic);
+        if (feed?.consumer === consumer) {
+          feed.consumerCountAtFirstMessage ??= this.#consumerCount;
+          return this.#receiver.toStates(synapse, message, consumer);
+        }
         const isPreferred = !this.#prefersOtherConsumer(consumer, synapse, message);
         const isPaired = consumer.isShared && !this.#isWorkQueue;
         if (isPaired ? !consumer.isDone(message) : isPreferred) {
           const pairing = isPaired
             ? this.#pairing.of(consumer.target, synapse, isPreferred)
             : undefined;
-          const hasStateCopy = this.#hasStateCopy(synapse.topic);
-          return this.#receiver.toHandlers(synapse, message, consumer, hasStateCopy, pairing);
+          const stateNeeds = feed?.needsFrom(consumer) ?? "all";
+          return this.#receiver.toHandlers(synapse, message, consumer, stateNeeds, pairing);
         }
       }
     } catch (cause) {
@@ -622,7 +606,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   }
 
   drain(endsMs: number): Wait {
-    const consumers = [...this.#consumers].filter((each) => !this.#isForState(each));
+    const consumers = [...this.#consumers].filter((each) => this.#feedOf(each) === undefined);
     const hasWork = consumers.length + this.#leaving.size > 0 || this.#receiver.inFlight.count > 0;
     if (this.#options.service === undefined || !hasWork) return this.#drained;
     this.#drained ??= closeWithin(endsMs, (lingerOver) =>

@@ -309,6 +309,42 @@ test("a state gets every change if its login may create no consumer", async () =
   await expect.poll(() => state.entry()?.value).toBe(7);
 });
 
+test("a handler that a member adds later replays no old value into its state", async () => {
+  const { server, join, untilAcked } = await openShop();
+  const Flag = typeOf("Flag", { keep: "name" });
+  const member = await join({ service: "api" });
+  const [seen, handled] = [[], []];
+  await member.react(Flag, ({ n }) => void seen.push(n), { kept: true }).ready;
+  const admin = (await manage(server.address)).jetstream();
+  for (const n of numbers(5)) await admin.publish(Flag.name, JSON.stringify({ name: "a", n }));
+  await expect.poll(() => seen).toEqual(numbers(5));
+  member.react(Flag, ({ n }) => void handled.push(n));
+  await expect.poll(() => handled).toEqual(numbers(5));
+  await untilAcked("api");
+  expect(seen).toEqual(numbers(5));
+});
+
+test("a state gets every change at the stream's consumer limit", async () => {
+  const { server, streams, join, incidents } = await openShop();
+  await streams.add({ name: "SHOP", subjects: ["shop.>"], max_consumers: 1 });
+  await (await join({ service: "billing" })).react(Order, () => {}).ready;
+  const Flag = typeOf("Flag", { keep: "name" });
+  const state = (await join({ service: "api" })).state(Flag);
+  await expect
+    .poll(() => incidents)
+    .toContainEqual(expect.objectContaining({ code: "stream-problem" }));
+  await (await manage(server.address)).jetstream().publish(Flag.name, '{"name":"a"}');
+  await expect.poll(() => state.fresh("a")).toEqual({ name: "a" });
+});
+
+test("on a work queue, `ready` rejects for a kept value that the login may not subscribe to", async () => {
+  const Flag = typeOf("Flag", { keep: true });
+  const { streams, join } = await openShop(`subscribe: { deny: ["${Flag.name}"] }`);
+  await streams.add({ name: "SHOP", subjects: ["shop.>"], retention: "workqueue" });
+  const member = await join({ service: "api" });
+  await expect(member.react(Flag, () => {}, { kept: true }).ready).rejects.toThrow(Flag.name);
+});
+
 test("each member's state gets a kept reply, which no stream stores", async () => {
   const { join } = await openShop();
   const Stock = new Question(typeOf("Count"), typeOf("Stock", { keep: true }));

@@ -51,19 +51,25 @@ export class CallCopies {
 
   /**
    * Subscribes outside the service, for the states of this program alone.
-   * @param lacksConsumer Whether these states also need the stored messages.
+   * @param lacksConsumer True if these states also need the stored messages.
+   * @param isInService Whether they get those from the service's consumer, beside a handler.
    */
-  subscribeState(topic: string, lacksConsumer: () => boolean): NatsSubscription {
-    return this.#subscribeWhileNeeded(topic, { queue: undefined }, (message) => {
-      if (!isUnstored(message.headers) && !lacksConsumer()) return false;
-      this.#receive(message, stateCopyOf);
-      return true;
+  subscribeState(
+    topic: string,
+    lacksConsumer: boolean,
+    isInService: () => boolean,
+  ): NatsSubscription {
+    const options = { queue: undefined, isOptional: !lacksConsumer };
+    return this.#subscribeWhileNeeded(topic, options, (message) => {
+      const isCall = isUnstored(message.headers);
+      if (isCall || (lacksConsumer && !isInService())) this.#receive(message, stateCopyOf);
+      return isCall || lacksConsumer;
     });
   }
 
   #subscribe(target: TopicPattern, queue: string | undefined): NatsSubscription {
     const denied = (): void => this.subscriptions.denied(target);
-    return this.#subscribeWhileNeeded(target, { queue, denied }, (message) => {
+    return this.#subscribeWhileNeeded(target, { queue, isOptional: true, denied }, (message) => {
       if (isUnstored(message.headers)) {
         if (!this.#subjects.isSystemMatch(target, message.subject)) this.#receive(message);
         return true;
@@ -75,10 +81,10 @@ export class CallCopies {
     });
   }
 
-  /** @param take Returns false for a message that also arrives from the stream. */
+  /** @param take Returns whether the message shows that the subscription is needed. */
   #subscribeWhileNeeded(
     target: TopicPattern,
-    options: Pick<NatsSubscription, "queue" | "denied">,
+    options: Pick<NatsSubscription, "queue" | "isOptional" | "denied">,
     take: (message: ReceivedMessage) => boolean,
   ): NatsSubscription {
     let isNeeded = isPattern(target);
@@ -86,7 +92,6 @@ export class CallCopies {
     const subscription: NatsSubscription = {
       ...options,
       subject: this.#subjects.of(target),
-      isOptional: true,
       callback: (error, message) => {
         if (error !== null) return;
         if (take(message)) isNeeded = true;

@@ -55,7 +55,6 @@ export interface ConsumerOwner {
   start(consumer: StreamConsumer, message: Job): StartedJob | undefined;
   /** Whether this worker has a consumer of its service for a topic or pattern. */
   isSubscribed(target: TopicPattern): boolean;
-  hasState(topic: string): boolean;
   /** Reports a failure that no caller can catch. */
   failed(what: string, cause: unknown): void;
   report(incident: Incident): void;
@@ -65,6 +64,8 @@ export interface ConsumerOwner {
 
 /** What a consumer receives, and the name under which the server stores its position. */
 export interface ConsumerParts {
+  /** Counts the consumers that the program has added, from 1. */
+  readonly ordinal: number;
   readonly target: TopicPattern;
   /** The subject of `target`. */
   readonly subject: string;
@@ -81,6 +82,7 @@ export interface ConsumerParts {
 }
 
 export class StreamConsumer {
+  readonly ordinal: number;
   readonly target: TopicPattern;
   readonly subject: string;
   readonly missed: MissedMessages = new MissedMessages();
@@ -112,6 +114,7 @@ export class StreamConsumer {
   #hasReportedLimit = false;
 
   constructor({
+    ordinal,
     target,
     subject,
     name,
@@ -122,6 +125,7 @@ export class StreamConsumer {
     link,
     owner,
   }: ConsumerParts) {
+    this.ordinal = ordinal;
     this.target = target;
     this.subject = subject;
     this.#ownName = name;
@@ -212,8 +216,7 @@ export class StreamConsumer {
     }
     this.#isRunning = true;
     this.#schedulePoll();
-    const warnings = (): string[] =>
-      this.#history?.warnings(info, isNew, this.#owner.hasState(this.target)) ?? [];
+    const warnings = (): string[] => this.#history?.warnings(info, isNew) ?? [];
     if (isNew || warnings().length === 0) this.#beginPulling(warnings());
     else void this.pause(overlapWaitMs).then(() => this.#beginPulling(warnings()));
   }

@@ -223,15 +223,12 @@ export class ServiceHistory {
     );
   }
 
-  /**
-   * What may be skipped or repeated, one text for each overlapping consumer.
-   * @param hasState True if the subscription feeds a state, as a logger has for each kept topic.
-   */
-  warnings(own: ConsumerInfo, isNew: boolean, hasState: boolean): string[] {
+  /** What may be skipped or repeated, one text for each overlapping consumer. */
+  warnings(own: ConsumerInfo, isNew: boolean): string[] {
     return this.#overlapping.flatMap(({ info, target, isUsedHere: wasUsedHere }) => {
       // The start of a new consumer is already decided.
       const isUsedHere = isNew ? wasUsedHere : this.#parts.isSubscribed(target);
-      if (isUsedHere && (!isNew || hasState)) return [];
+      if (isUsedHere && !isNew) return [];
       const remedy = `when no worker uses it, run: nats consumer rm ${info.stream_name} ${info.name}`;
       if (isNew && !isUsedHere) {
         return (
