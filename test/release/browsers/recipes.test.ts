@@ -102,21 +102,15 @@ test("each edit of the types replaces the page's connection", async () => {
   await expect.poll(() => pages.clients.length).toBe(1);
 });
 
-test("a request waits until a plexus in a page can fetch its code, or fails at its timeout", async () => {
+test("a plexus in a page that has started needs no further code for a request", async () => {
   const root = await projectOf({
     "main.tsx": `import { Plexus, Question } from "plexo"; import { WebSocketGanglion } from "plexo/websocket"; import { type } from "./types.js";
-      const plexus = new Plexus({ ganglia: [new WebSocketGanglion({ url: "/plexo" })] });
+      const open = () => new Plexus({ ganglia: [new WebSocketGanglion({ url: "/plexo" })] });
       const Adjust = new Question(type("Adjust"), type("Adjusted"));
-      globalThis.adjust = (timeoutMs) => plexus.ask(Adjust, 12, { timeoutMs }).catch((error) => error.reason);`,
+      globalThis.adjust = () => open().ask(Adjust, 12, { timeoutMs: 30000 }).catch((error) => error.reason);`,
   });
   await build({ root, logLevel: "error" });
   const { origin, server } = await serve({ folder: join(root, "dist") });
-  const [respond] = server.listeners("request");
-  let isDown = true;
-  server.removeAllListeners("request").on("request", (request, response) => {
-    if (isDown && request.url.includes("/all-")) request.socket.destroy();
-    else respond(request, response);
-  });
   const type = (name) => new Neuron(name, brewery, jsonCodec());
   const runs = [];
   attach(server).answer(new Question(type("Adjust"), type("Adjusted")), (value) =>
@@ -124,8 +118,7 @@ test("a request waits until a plexus in a page can fetch its code, or fails at i
   );
   const page = await browser.open(origin, { expectedErrors: /Failed to load/ });
   await page.waitForFunction("globalThis.adjust");
-  expect(await page.evaluate("adjust(100)")).toBe("unheard");
-  const waiting = page.evaluate("adjust(30000)");
-  isDown = false;
-  expect([await waiting, runs]).toEqual([1, [12]]);
+  // The page opens its plexus only now, when the server takes nothing but WebSockets.
+  server.removeAllListeners("request").on("request", (request) => request.socket.destroy());
+  expect([await page.evaluate("adjust()"), runs]).toEqual([1, [12]]);
 });
