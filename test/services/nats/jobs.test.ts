@@ -348,8 +348,8 @@ test("on a work queue, `ready` rejects for a kept value that the login may not s
 test("each member's state gets a kept reply, which no stream stores", async () => {
   const { join } = await openShop();
   const Stock = new Question(typeOf("Count"), typeOf("Stock", { keep: true }));
-  const [store, shop] = [await join(), await join()];
-  await store.answer(Stock, (n) => n).ready;
+  const [warehouse, shop] = [await join(), await join()];
+  await warehouse.answer(Stock, (n) => n).ready;
   const seen = [[], []];
   for (const values of seen) {
     const member = await join({ service: "api" });
