@@ -85,7 +85,7 @@ const others = {
     about: "what the agreement on multicast addresses costs in messages and memory",
     command: ["--expose-gc", "build/test/release/agreement-cost/main.js"],
   },
-  results: { about: "measures and replaces the tables of bench/RESULTS.md (Linux, root, hours)" },
+  results: { about: "measures and replaces the tables of bench/RESULTS.md (Linux, root, 90 min)" },
 };
 
 const help = `Usage: npm run bench "--" [NAME] [OPTION...]
