@@ -35,6 +35,13 @@ const drivers = {
       await setImmediate();
     }
   },
+  async unawaited() {
+    for (;;) {
+      grab();
+      void send(100_000);
+      await setImmediate();
+    }
+  },
   worker() {
     const code = `for (;;) { (${grab.toString()})(); require("node:worker_threads").parentPort.postMessage(0); }`;
     new Worker(code, { eval: true }).on("message", () => void send(100_000));

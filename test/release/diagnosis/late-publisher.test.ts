@@ -100,10 +100,10 @@ function note(remedy: string) {
   return { state: "note", text, remedy: expect.stringContaining(remedy) };
 }
 
-test("a camera with a blocking driver is told of its event loop", async (context) => {
+test("a blocking camera that does not await is told of its event loop", async (context) => {
   const { robot, desk } = await openHosts(context);
   start(desk, "viewer", multicast);
-  const { incidents } = start(robot, "camera", multicast, "blocking");
+  const { incidents } = start(robot, "camera", multicast, "unawaited");
   await expect.poll(() => incidents).not.toEqual([]);
   await expect.poll(() => notesAt(desk, multicast)).toMatchObject([note("worker thread")]);
   const message = expect.stringMatching(/event loop.*worker thread, or use mesh:\/\//);
@@ -112,7 +112,8 @@ test("a camera with a blocking driver is told of its event loop", async (context
 
 test.for([
   ["a worker thread", multicast, "worker"],
-  ["a mesh", mesh, "blocking"],
+  ["an awaited transmit", multicast, "blocking"],
+  ["a mesh", mesh, "unawaited"],
 ] as const)("that camera keeps up with %s", async ([, url, driver], context) => {
   const { robot, desk } = await openHosts(context);
   const viewer = start(desk, "viewer", url);
@@ -140,11 +141,14 @@ test("a receiver that slows the others is named, and stopping it helps", async (
   expect(viewer.incidents).toEqual([]);
 });
 
-test("why names a publisher on a slow TCP link before its send queue is full", async (context) => {
+test("why names the remedy for a slow TCP link", async (context) => {
   const { robot, desk, laptop } = await openHosts(context);
   await limitLink(laptop, "5mbit");
   const { agesMs } = start(laptop, "viewer", mesh);
   start(robot, "camera", mesh, "worker");
   await expect.poll(() => agesMs).not.toEqual([]);
-  await expect.poll(() => notesAt(desk, mesh)).toMatchObject([note("a mesh of its own")]);
+  const remedy = expect.stringContaining("if its link is slow, await transmit, or send less");
+  await expect
+    .poll(() => notesAt(desk, mesh))
+    .toContainEqual(expect.objectContaining({ state: "note", remedy }));
 });
