@@ -44,7 +44,7 @@ test.for<[string, Installation]>([
   // The installation of domoticz/domoticz#6754: about 50 devices with 22 entities each.
   ["1,104 entities", { count: 1_104, platforms, stateBytes: 0 }],
   ["1,500 entities", { count: 1_500, platforms, stateBytes: 500 }],
-  ["1,500 sensors", { count: 1_500, platforms: ["sensor"], stateBytes: 0 }],
+  ["1,500 contacts", { count: 1_500, platforms: ["binary_sensor"], stateBytes: 0 }],
   ["4,000 entities", { count: 4_000, platforms, stateBytes: 500 }],
   ["1,500 routed values", { count: 1_500, platforms: [], stateBytes: 500 }],
   [
@@ -59,9 +59,9 @@ test.for<[string, Installation]>([
 
 const incident = expect.stringContaining("max_queued_messages");
 
-test("8,500 sensors all arrive, or cause an incident, on each connection", async (context) => {
+test("8,500 contacts all arrive, or cause an incident, on each connection", async (context) => {
   const count = 8_500;
-  const outcome = await read({ count, platforms: ["sensor"], stateBytes: 0 }, context);
+  const outcome = await read({ count, platforms: ["binary_sensor"], stateBytes: 0 }, context);
   const cuts = [outcome.readyCount, outcome.renewedCount].filter((each) => each < count);
   expect(outcome.readyCount).toBeGreaterThan(1_000);
   expect(outcome.isComplete).toBe(false);

@@ -23,7 +23,7 @@ export interface Outcome {
   readonly readCount: number;
   readonly isComplete: boolean;
   readonly incidents: readonly string[];
-  /** How many were fresh again after a reconnect. */
+  /** How many were fresh again after a reconnect, or are measurements. */
   readonly renewedCount: number;
 }
 
@@ -78,28 +78,29 @@ const states: readonly State<{ readonly value: unknown }>[] = [
   plexus.state(Flag),
   plexus.state(Value),
 ];
-const freshCount = (): number =>
-  states
-    .flatMap((state) => [...state.entries()])
-    .filter(({ value, isStale }) => !isStale && Number(value.value) === 1).length;
+const entries = () =>
+  states.flatMap((state) => [...state.entries()]).filter(({ value }) => Number(value.value) === 1);
+/** A retained measurement stays stale until its next report. */
+const arrivedCount = (): number =>
+  entries().filter(({ key, isStale }) => !isStale || `${key}`.startsWith("sensor/")).length;
 const until = async (isDone: () => boolean): Promise<void> => {
   for (let tries = 0; tries < 300 && !isDone(); tries++) await setTimeout(200);
 };
 
 const results = await Promise.all(states.map(({ ready }) => ready));
-const [readyCount, readCount, reportedCount] = [freshCount(), readIds.size, incidents.length];
+const [readyCount, readCount, reportedCount] = [arrivedCount(), readIds.size, incidents.length];
 broker.pause();
-await until(() => freshCount() === 0);
+await until(() => entries().every(({ isStale }) => isStale));
 broker.resume();
 const allCount = platforms.length === 0 ? Math.min(count, keptMax) : count;
-await until(() => freshCount() === allCount || incidents.length > reportedCount);
+await until(() => arrivedCount() === allCount || incidents.length > reportedCount);
 const isComplete = results.some((each) => each.isComplete);
 const outcome: Outcome = {
   readyCount,
   readCount,
   isComplete,
   incidents,
-  renewedCount: freshCount(),
+  renewedCount: arrivedCount(),
 };
 console.log(JSON.stringify(outcome));
 await plexus.close();
