@@ -12,7 +12,9 @@ def _read(given: object) -> bytes:
     if not isinstance(given, str):
         raise ValueError("it must be bytes, or their base64")
     # Other programs may use the URL-safe alphabet, and omit the padding.
-    return b64decode(given + "=" * (-len(given) % 4), altchars=b"-_", validate=True)
+    # With `altchars`, Python 3.15 deprecates the standard alphabet.
+    standard = given.replace("-", "+").replace("_", "/")
+    return b64decode(standard + "=" * (-len(given) % 4), validate=True)
 
 
 def _write(value: bytes) -> str:
