@@ -39,7 +39,7 @@ export interface Capabilities {
   readonly knowsReceivers: boolean;
   /** A receiver whose queue is full, with policy `block`, makes the sender wait. */
   readonly backPressure: boolean;
-  /** All topics share one stream, so a receiver that blocks pauses them all. */
+  /** All topics share one stream, so a receiver that blocks may pause them all. */
   readonly oneStream: boolean;
   /**
    * A peer can disappear without closing, and another can replace it. The world must have `vanish`.

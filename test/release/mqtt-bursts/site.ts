@@ -82,7 +82,7 @@ const entries = () =>
   states.flatMap((state) => [...state.entries()]).filter(({ value }) => Number(value.value) === 1);
 /** A retained measurement stays stale until its next report. */
 const arrivedCount = (): number =>
-  entries().filter(({ key, isStale }) => !isStale || `${key}`.startsWith("sensor/")).length;
+  entries().filter(({ key, isStale }) => !isStale || key.startsWith("sensor/")).length;
 const until = async (isDone: () => boolean): Promise<void> => {
   for (let tries = 0; tries < 300 && !isDone(); tries++) await setTimeout(200);
 };

@@ -67,6 +67,7 @@ const memoryCapabilities: Capabilities = {
   ...pairCapabilities,
   carriesMarks: false,
   carriesTalk: false,
+  oneStream: true,
 };
 
 const dropping = { sendQueue: { limit: 1_000, policy: "drop-newest" } } as const;
