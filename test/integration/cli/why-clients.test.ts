@@ -31,9 +31,9 @@ test("a client's message that arrived before the observation is not lost", async
   await expect.poll(() => page.transmit(Temperature, 11).then(() => got.length)).not.toBe(0);
   // A send time that is this much later than the last arrival looks like a loss.
   await setTimeout(3_000);
-  let findings = [];
+  const findings = [];
   await expect
-    .poll(async () => (findings = await findingsOf(topic, url)))
+    .poll(async () => (findings.push(...(await findingsOf(topic, url))), findings))
     .toContainEqual(expect.objectContaining({ cause: "idle" }));
   expect(findings.filter(({ cause }) => cause === "connection")).toEqual([]);
 });
