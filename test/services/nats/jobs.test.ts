@@ -281,6 +281,8 @@ test.each(["limits", "workqueue"])(
   "a member that only reads a state gets every change and takes no job, with retention by %s",
   async (retention) => {
     const { server, streams, join, incidents, untilAcked } = await openShop();
+    // A state waits only 2 s for its subscription.
+    await paceClockBy(server);
     await streams.add({ name: "SHOP", subjects: ["shop.>"], retention });
     const Flag = typeOf("Flag", { keep: true });
     const members = [await join({ service: "api" }), await join({ service: "api" })];
@@ -301,6 +303,7 @@ test.each(["limits", "workqueue"])(
 
 test("a state gets every change if its login may create no consumer", async () => {
   const { server, join } = await openShop('publish: { deny: ["$JS.API.CONSUMER.CREATE.SHOP.>"] }');
+  await paceClockBy(server);
   const Flag = typeOf("Flag", { keep: true });
   const member = await join({ service: "api" });
   const state = member.state(Flag);
@@ -311,6 +314,7 @@ test("a state gets every change if its login may create no consumer", async () =
 
 test("a handler that a member adds later replays no old value into its state", async () => {
   const { server, join, untilAcked } = await openShop();
+  await paceClockBy(server);
   const Flag = typeOf("Flag", { keep: "name" });
   const member = await join({ service: "api" });
   const [seen, handled] = [[], []];
@@ -346,7 +350,8 @@ test("on a work queue, `ready` rejects for a kept value that the login may not s
 });
 
 test("each member's state gets a kept reply, which no stream stores", async () => {
-  const { join } = await openShop();
+  const { server, join } = await openShop();
+  await paceClockBy(server);
   const Stock = new Question(typeOf("Count"), typeOf("Stock", { keep: true }));
   const [warehouse, shop] = [await join(), await join()];
   await warehouse.answer(Stock, (n) => n).ready;
