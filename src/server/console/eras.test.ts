@@ -61,6 +61,25 @@ test.each([
   expect(await plotted(stepMs + 2_000)).toEqual([null]);
 });
 
+test.each([
+  ["a second before it", ["value", 1_000], ["program", 2_000], 1_000],
+  ["just before it, at a rounded time", ["value", 1_000, 1_001], ["program", 1_000.5], 1_001],
+  ["just after it, as after a stall", ["program", 1_000], ["value", 1_005], 1_005],
+  ["much later", ["program", 1_000], ["value", 4_000], 1_000],
+])("the time of a failure, if a program's value turns stale %s", async (_, one, other, ms) => {
+  const { handlers, add, send, program } = open();
+  program(0, "probe", "running");
+  send(0, "probe", 4, { key: "A" });
+  for (const [kind, atMs, staleMs = atMs] of [one, other]) {
+    const status = { topic, key: "A", sender: "probe", status: "silent" };
+    if (kind === "program") program(atMs, "probe", "silent");
+    else add("status", atMs, { ...status, sinceMs: startMs + staleMs });
+  }
+  expect((await handlers.graph({})).programs).toContainEqual(
+    expect.objectContaining({ name: "probe", silentSinceMs: startMs + ms }),
+  );
+});
+
 test("a delayed event is no step of the clock", () => {
   const { live, send } = open();
   send(5_000, "probe", 4);
