@@ -416,7 +416,6 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     // the previous one.
     const owner = service ?? `plexo-${this.#id}-${this.#consumerCount}`;
     const consumer = new StreamConsumer({
-      ordinal: this.#consumerCount,
       target,
       subject,
       name: consumerNameOf(owner, subject),
@@ -573,18 +572,15 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     try {
       if (typeof synapse === "object") {
         const feed = this.#stateFeeds.get(synapse.topic);
-        if (feed?.consumer === consumer) {
-          feed.consumerCountAtFirstMessage ??= this.#consumerCount;
-          return this.#receiver.toStates(synapse, message, consumer);
-        }
+        if (feed?.consumer === consumer) return this.#receiver.toStates(synapse, message, consumer);
         const isPreferred = !this.#prefersOtherConsumer(consumer, synapse, message);
         const isPaired = consumer.isShared && !this.#isWorkQueue;
         if (isPaired ? !consumer.isDone(message) : isPreferred) {
           const pairing = isPaired
             ? this.#pairing.of(consumer.target, synapse, isPreferred)
             : undefined;
-          const stateNeeds = feed?.needsFrom(consumer) ?? "all";
-          return this.#receiver.toHandlers(synapse, message, consumer, stateNeeds, pairing);
+          const hasStateCopy = feed?.consumer.isRunning === true;
+          return this.#receiver.toHandlers(synapse, message, consumer, hasStateCopy, pairing);
         }
       }
     } catch (cause) {

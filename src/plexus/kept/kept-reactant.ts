@@ -19,6 +19,7 @@ import {
 import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { durableIdOf } from "./store.ts";
+import type { StreamOrder } from "./stream-order.ts";
 
 /** As many as a state has values. */
 const declinedMax = 100_000;
@@ -36,6 +37,7 @@ export interface ReactantSource extends Omit<FollowedState<Value>, "hasKeys" | "
   /** The first neuron of the topic in this plexus, whose keys the state has. */
   readonly neuron: Neuron;
   readonly recorder: DeliveryRecorder;
+  readonly streamOrder: StreamOrder;
   /** The reactant gets no value of the state before it has resolved. */
   readonly start: Promise<void> | undefined;
   /** The durable value that only a server has. It takes precedence. */
@@ -120,6 +122,7 @@ export class KeptReactant<T = unknown> {
 
   #admits(value: T, impulse: Impulse): boolean {
     const key = this.#keyOf(value, impulse);
+    if (this.#source?.streamOrder.admits(key, impulse) === false) return false;
     if (!this.#filter.admitsMessage(key, messageIdOf(impulse))) return false;
     this.check(key);
     return true;

@@ -9,6 +9,7 @@ import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
 import type { Expiry } from "./expiry.ts";
 import type { ReactantSource } from "./kept-reactant.ts";
 import type { ServerValue, ServerValues } from "./server-values.ts";
+import type { StreamOrder } from "./stream-order.ts";
 
 type Value = ViewedValue<unknown>;
 
@@ -18,6 +19,7 @@ interface ReplicaParts {
   readonly recorder: Synapse;
   readonly view: SubscriberView<unknown>;
   readonly stored: ServerValues;
+  readonly streamOrder: StreamOrder;
   readonly checkingOwn: Promise<void> | undefined;
 }
 
@@ -32,10 +34,11 @@ export function reactantSourceOf(
   expiry: Expiry,
   ownId: string,
 ): ReactantSource {
-  const { neuron, recorder, view, stored, checkingOwn } = replica;
+  const { neuron, recorder, view, stored, streamOrder, checkingOwn } = replica;
   return {
     neuron,
     recorder,
+    streamOrder,
     // A handler acts on a value, so it must not get one that another server has deleted.
     start: checkingOwn,
     valuesOf: (key) => expiry.all(key),

@@ -328,6 +328,37 @@ test("a handler that a member adds later replays no old value into its state", a
   expect(seen).toEqual(numbers(5));
 });
 
+test.each(["before", "after"])(
+  "a handler's backlog adds keys to a state, and replaces no newer value, if it starts %s a change",
+  async (when) => {
+    const { server, join, untilAcked } = await openShop();
+    await paceClockBy(server);
+    const Flag = typeOf("Flag", { keep: "name" });
+    const earlier = await join({ service: "api" });
+    await earlier.react(Flag, () => {}).ready;
+    await earlier.close();
+    const admin = (await manage(server.address)).jetstream();
+    const send = (name: string, n: number) => admin.publish(Flag.name, JSON.stringify({ name, n }));
+    for (const [n, name] of ["a", "b", "b", "c"].entries()) await send(name, n);
+
+    const member = await join({ service: "api" });
+    const [seen, handled, changed] = [[], [], makeLatch()];
+    const state = member.state(Flag);
+    await member.react(Flag, ({ name, n }) => void (name === "b" && seen.push(n)), { kept: true })
+      .ready;
+    const handle = () => member.react(Flag, ({ n }) => changed.opened.then(() => handled.push(n)));
+    if (when === "before") await handle().ready;
+    await send("b", 4);
+    await expect.poll(() => state.fresh("b")?.n).toBe(4);
+    if (when === "after") handle();
+    changed.open();
+    await expect.poll(() => handled).toEqual(numbers(5));
+    await untilAcked("api");
+    expect(["a", "b", "c"].map((name) => state.fresh(name)?.n)).toEqual([0, 4, 3]);
+    expect(seen.slice(seen.indexOf(4))).toEqual([4]);
+  },
+);
+
 test("a state gets every change at the stream's consumer limit", async () => {
   const { server, streams, join, incidents } = await openShop();
   await streams.add({ name: "SHOP", subjects: ["shop.>"], max_consumers: 1 });

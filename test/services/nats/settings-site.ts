@@ -53,9 +53,12 @@ export function pageOf(url: string, options = {}) {
   return page;
 }
 
-export async function startReplica(url: string, { clients = {}, ...options } = {}) {
+export async function startReplica(
+  url: string,
+  { clients = {}, types: given = [], ...options } = {},
+) {
   const program = await startProgram(url, options);
-  const types = [program.type];
+  const types = [program.type, ...given];
   const server = createServer().listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
   await once(server, "listening");

@@ -64,8 +64,6 @@ export interface ConsumerOwner {
 
 /** What a consumer receives, and the name under which the server stores its position. */
 export interface ConsumerParts {
-  /** Counts the consumers that the program has added, from 1. */
-  readonly ordinal: number;
   readonly target: TopicPattern;
   /** The subject of `target`. */
   readonly subject: string;
@@ -82,7 +80,6 @@ export interface ConsumerParts {
 }
 
 export class StreamConsumer {
-  readonly ordinal: number;
   readonly target: TopicPattern;
   readonly subject: string;
   readonly missed: MissedMessages = new MissedMessages();
@@ -114,7 +111,6 @@ export class StreamConsumer {
   #hasReportedLimit = false;
 
   constructor({
-    ordinal,
     target,
     subject,
     name,
@@ -125,7 +121,6 @@ export class StreamConsumer {
     link,
     owner,
   }: ConsumerParts) {
-    this.ordinal = ordinal;
     this.target = target;
     this.subject = subject;
     this.#ownName = name;

@@ -24,7 +24,6 @@ import type { StartedJob } from "./job-queue.ts";
 import type { CompleteStreamOptions } from "./options.ts";
 import { PendingAck } from "./pending-ack.ts";
 import { RetriedLetter } from "./retried-letter.ts";
-import type { StateNeeds } from "./state-feed.ts";
 import type { StoredMessage } from "./stored-message.ts";
 
 /**
@@ -106,13 +105,14 @@ export class StreamReceiver {
 
   /**
    * Delivers a message from the consumer of a subscription.
+   * @param hasStateCopy True if the states get new messages from a consumer of their own.
    * @throws {PeerError} if the id is invalid.
    */
   toHandlers(
     synapse: NatsSynapse,
     message: StoredMessage,
     consumer: StreamConsumer,
-    stateNeeds: StateNeeds,
+    hasStateCopy: boolean,
     pairing: Pairing | undefined,
   ): StartedJob | undefined {
     const { topic, topicHash } = synapse;
@@ -137,8 +137,7 @@ export class StreamReceiver {
     const isRedelivered = service !== undefined && message.info.deliveryCount > 1;
     const confirmed = isRedelivered ? receipt.ended().then(() => this.#flushed()) : undefined;
     const [isReplayed, isBacklog] = [consumer.isReplay(message), consumer.isBacklog(message)];
-    const isShare =
-      stateNeeds === "none" || (stateNeeds === "history" && !isReplayed && !isBacklog);
+    const isShare = hasStateCopy && !isReplayed && !isBacklog;
     synapse.backlog.take({
       // Only crashes get a message beyond its last attempt. It then runs alone.
       confirmed: receipt.attempt > attemptsMax ? confirmed : undefined,

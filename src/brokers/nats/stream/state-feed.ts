@@ -11,11 +11,6 @@ export class StateFeed {
   readonly consumer: StreamConsumer;
   /** The states of nested plexuses share a feed. */
   userCount = 0;
-  /**
-   * How many consumers the program had added when this one delivered its first message. What a later
-   * consumer replays is no newer than what the states have.
-   */
-  consumerCountAtFirstMessage: number | undefined;
   readonly #link: NatsLink;
   readonly #subscribe: (lacksConsumer: boolean) => NatsSubscription;
   #subscription: NatsSubscription;
@@ -49,16 +44,8 @@ export class StateFeed {
     await this.#link.flushed().catch(() => {});
   }
 
-  /** Which of a service consumer's messages the states need too: all, only its history, or none. */
-  needsFrom({ ordinal }: StreamConsumer): StateNeeds {
-    if (!this.consumer.isRunning) return "all";
-    return ordinal <= (this.consumerCountAtFirstMessage ?? ordinal) ? "history" : "none";
-  }
-
   /** Its owner closes the consumer. */
   unsubscribe(): void {
     void this.#link.unsubscribe(this.#subscription);
   }
 }
-
-export type StateNeeds = "all" | "history" | "none";
