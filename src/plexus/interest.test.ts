@@ -16,15 +16,13 @@ describe("Interest", () => {
 
   test("knows what holders other than a given one want", () => {
     const interest = new Interest();
-    expect(interest.isWantedByOthers("dev.X", one)).toBe(false);
+    expect(interest.holdersOf("dev.X")).toEqual([]);
     interest.set("dev.X", one, true);
-    expect(interest.isWantedByOthers("dev.X", one)).toBe(false);
-    expect(interest.isWantedByOthers("dev.X", other)).toBe(true);
+    expect(interest.holdersOf("dev.X")).toEqual([one]);
     interest.set("dev.X", other, true);
-    expect(interest.isWantedByOthers("dev.X", one)).toBe(true);
+    expect(interest.holdersOf("dev.X")).toEqual([one, other]);
     interest.set("dev.>", one, true);
-    expect(interest.isWantedByOthers("dev.>", other)).toBe(true);
-    expect(interest.isWantedByOthers("dev.>", one)).toBe(false);
+    expect(interest.holdersOf("dev.>")).toEqual([one]);
   });
 
   test("finds a topic by name or pattern, for all holders and for one", () => {

@@ -157,10 +157,6 @@ export class NatsLink {
     return this.#connection?.info?.jetstream === true;
   }
 
-  get isInCluster(): boolean {
-    return this.#connection?.info?.cluster !== undefined;
-  }
-
   /** @throws {PlexoError} (rejects) if no server can be reached, or all refuse the credentials. */
   async open(library: NatsLibrary): Promise<void> {
     await this.#retries.connect(this.#dialerFor(library));

@@ -540,21 +540,34 @@ test("a closing worker runs the jobs of its last pull request", async () => {
   const pull = relay.holdFrom("CONSUMER.MSG.NEXT");
   stored.open();
   const passPull = await pull;
-  const nextRequest = relay.holdFrom("\r\n");
   const closed = worker.close({ lingerMs: 60_000 });
-  (await nextRequest)();
-  // After this reply, the worker gives the server only a moment to deliver.
-  const pong = relay.holdFrom("PONG");
   passPull();
   await expect
     .poll(async () => (await consumerOf("billing"))?.delivered.consumer_seq)
     .toBeGreaterThan(1);
-  (await pong)();
   await closed;
   const { delivered, config } = await consumerOf("billing");
   expect(runCount).toBe(delivered.consumer_seq);
   expect(config).toEqual(configBefore);
   await expect.poll(() => consumerOf("billing")).toMatchObject({ num_ack_pending: 0 });
+});
+
+test("no job goes to a closed worker's pull request, although another client subscribes to >", async () => {
+  const { server, join, consumerOf } = await openShop();
+  await paceClockBy(server);
+  const tap = await connect({ servers: server.address });
+  onTestFinished(() => tap.close());
+  tap.subscribe(">", { callback: () => {} });
+  await tap.flush();
+  const [worker, sender] = [await join({ service: "billing" }), await join()];
+  await worker.react(Order, () => {}).ready;
+  await expect.poll(() => consumerOf("billing")).toMatchObject({ num_waiting: 1 });
+  await worker.close({ lingerMs: 60_000 });
+  await store(sender, [1]);
+  const attempts: number[] = [];
+  const next = await join({ service: "billing" });
+  next.react(Order, (_, { delivery }) => void attempts.push(delivery.attempt));
+  await expect.poll(() => attempts).toEqual([1]);
 });
 
 test("a worker without time to linger returns its running job", async () => {

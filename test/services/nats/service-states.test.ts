@@ -5,6 +5,7 @@ import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 import { RunningCommand } from "../../support/cli/command.ts";
+import { openNetwork } from "../../support/console/network.ts";
 import { makeFolder } from "../../support/console/running-serve.ts";
 import { endWithUs } from "../../support/end-with-us.ts";
 import { numbersBelow, plexusOn } from "../../support/history.ts";
@@ -54,6 +55,8 @@ test("the states of a server's clients take no job of its service", async () => 
   await send([0]);
 
   const state = replica.page.state(Flag);
+  const seen: number[] = [];
+  await replica.page.react(Flag, ({ n }) => void seen.push(n), { kept: true }).ready;
   const code = `
 import sys, time
 from plexo_connect import *
@@ -78,6 +81,27 @@ while True:
   await expect.poll(shown).toEqual([99, 99, 99]);
   await startWorker();
   await expect.poll(() => handled).toEqual(numbersBelow(100));
+  await expect.poll(() => seen).toEqual(numbersBelow(100));
+});
+
+test.each(["serve", "bridge"])("`plexo %s` takes no job of a service's workers", async (name) => {
+  const { url, send, consumersOf } = await openShop();
+  const { via } = await openNetwork();
+  const port = name === "serve" ? ["--port", "0", "--store", makeFolder()("store")] : [];
+  start(["dist/cli/main.js", name, `${url}&service=api`, via, ...port]);
+  const reader = await plexusOn(via);
+  const [forwarded, handled] = [new Set(), []];
+  reader.react(Flag, ({ n }) => void forwarded.add(n));
+  await expect.poll(() => send([-1]).then(() => forwarded.size)).toBe(1);
+
+  const worker = await plexusOn(`${url}&service=api`);
+  await worker.react(Flag, ({ n }) => void (n >= 0 && handled.push(n))).ready;
+  await send(numbersBelow(50));
+  await expect.poll(() => forwarded.size).toBe(51);
+  await expect
+    .poll(() => consumersOf("api_shop"))
+    .toMatchObject([{ num_pending: 0, num_ack_pending: 0 }]);
+  expect(handled).toEqual(numbersBelow(50));
 });
 
 const member = `

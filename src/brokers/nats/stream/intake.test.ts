@@ -11,7 +11,6 @@ function startWorker(deliveryCount = 1) {
   const [subscriptions, running] = [[], []];
   const link = {
     isConnected: true,
-    hasJetStream: true,
     subscribe: (subscription) => subscriptions.push(subscription),
     unsubscribe: async () => {},
     flushed: async () => {},

@@ -3,10 +3,9 @@
  * service, it pulls jobs for the handlers' free slots, and runs them, also while it stops. The server
  * counts each delivery as an attempt, so a job goes back only if its handler hangs or has ended.
  *
- * A pull request cannot be cancelled. On a single server, a closing worker stops waiting for it
- * after 25 ms without a job, so a job that becomes available at that moment can count one attempt
- * more. A job whose slot a retried dead letter has taken goes back at `close`, or after
- * `ackWaitMs`.
+ * A pull request cannot be cancelled. The server even serves it after the end of its subscription, if
+ * another client subscribes to `>`. A closing worker therefore waits for its requests to end. A job
+ * whose slot a retried dead letter has taken goes back at `close`, or after `ackWaitMs`.
  *
  * If a message crashes every worker, the other messages of those workers do not become dead
  * letters.
@@ -127,9 +126,6 @@ export class Intake {
   async stop(): Promise<void> {
     const waiting = this.#jobs?.takeWaiting() ?? [];
     for (const job of waiting) job.nak(abandonedDelayMs);
-    // The server counts a delivery even if the end of the subscription overtakes it.
-    if (this.#jobs !== undefined && this.#unwanted === undefined)
-      await this.#puller?.finishUnlessQuiet();
     await this.#endPulls();
     this.#returnAll(0);
   }
@@ -186,17 +182,10 @@ export class Intake {
     return this.#signalCounts.get(job) === signalsPerAckWait;
   }
 
-  /** True if another server than the connected one may deliver jobs. */
-  get #mayGetJobsFromAfar(): boolean {
-    if (this.#jobs === undefined) return false;
-    const { isInCluster, hasJetStream } = this.#link;
-    return isInCluster || !hasJetStream || this.#options.domain !== undefined;
-  }
-
   async #endPulls(): Promise<void> {
     const puller = this.#puller;
     if (puller === undefined) return;
-    if (this.#mayGetJobsFromAfar) await puller.finish();
+    if (this.#jobs !== undefined) await puller.finish();
     await puller.stop();
     // This request makes the server drop the ended pull requests. Otherwise nats-server before
     // 2.10.14 assigns a returned job to one of them, and redelivers it only after `ackWaitMs`.

@@ -26,8 +26,6 @@ const shortPullMs = 1_000;
 const graceMs = 1_000;
 /** The pause after a request that the server could not serve. */
 const retryMs = 250;
-/** The connected server has nothing for a request if it sends nothing for this long. */
-const quietMs = 25;
 const utf8 = new TextEncoder();
 
 export interface PullerOwner {
@@ -70,7 +68,6 @@ export class Puller {
   readonly #lanes: readonly Lane[];
   #pullCount = 0;
   #isStopped = false;
-  #arrivedCount = 0;
   /** Opens when the last request has ended. */
   readonly #finished = makeLatch();
   /** True if the next message exceeds the bytes of any request, as after `max_payload` was lowered. */
@@ -121,21 +118,6 @@ export class Puller {
     this.#isStopped = true;
     if (this.openCount === 0 || !this.#link.isConnected) return Promise.resolve();
     return this.#finished.opened;
-  }
-
-  /** Like `finish`, but also resolves when the connected server has nothing more to deliver. */
-  finishUnlessQuiet(): Promise<void> {
-    return Promise.race([this.finish(), this.#quiet()]);
-  }
-
-  async #quiet(): Promise<void> {
-    let seenCount: number | undefined;
-    while (this.openCount > 0 && seenCount !== this.#arrivedCount) {
-      seenCount = this.#arrivedCount;
-      // The time counts from when the server has the requests.
-      await this.#link.flushed().catch(() => {});
-      await new Promise<void>((resolve) => systemClock.startTimer(quietMs, resolve));
-    }
   }
 
   /**
@@ -190,7 +172,6 @@ export class Puller {
   #receive(lane: Lane, message: ReceivedMessage): void {
     const { reply } = message;
     if (reply) {
-      this.#arrivedCount += 1;
       lane.remaining = Math.max(0, lane.remaining - 1);
       this.#owner.arrived(new StoredMessage(message, reply, this.#link));
     } else if (lane.remaining > 0 && message.subject === lane.reply) {
