@@ -177,8 +177,6 @@ export class AttachedGanglia {
 
   adaptPattern(pattern: TopicPattern): void {
     this.setInterest(pattern, adapted, true);
-    for (const attached of this.#all.filter(({ subscribeState }) => subscribeState !== undefined))
-      for (const target of this.#interest.targets()) this.#updateSubscription(target, attached);
   }
 
   /** Whether any holder subscribes to the topic, by name or by a pattern. */
@@ -246,30 +244,17 @@ export class AttachedGanglia {
   }
 
   #updateSubscription(target: TopicPattern, attached: AttachedGanglion): void {
-    // A bridge in a service has its pattern's jobs. By the topic's name, it would take those of the workers.
-    const hasPatternsJobs =
-      attached.subscribeState !== undefined && this.#interest.isWantedBy(adapted, target);
-    const ignored = hasPatternsJobs ? [attached, bridge] : [attached];
-    const { isWanted, forStates } = this.#interestIn(target, ignored);
+    const isWanted = this.#interest.isWantedByOthers(target, attached);
+    const forStates = this.#interest.areOthersIn(this.#ofStates, target, attached);
     attached.setSubscribed(target, isWanted && mayDeliver(attached, target), forStates);
   }
 
   #updateParent(target: TopicPattern): void {
     const parent = this.#parent;
     if (parent === undefined) return;
-    const { isWanted, forStates } = this.#interestIn(target, [parent]);
-    parent.wantedBelow(this.#plexus, target, isWanted, forStates);
-  }
-
-  /** Whether other holders subscribe to exactly this target, and whether all of them are states. */
-  #interestIn(
-    target: TopicPattern,
-    ignored: readonly Holder[],
-  ): { isWanted: boolean; forStates: boolean } {
-    const holders = this.#interest.holdersOf(target).filter((each) => !ignored.includes(each));
-    const states = this.#ofStates.holdersOf(target);
-    const isWanted = holders.length > 0;
-    return { isWanted, forStates: isWanted && holders.every((each) => states.includes(each)) };
+    const wanted = this.#interest.isWantedByOthers(target, parent);
+    const forStates = this.#interest.areOthersIn(this.#ofStates, target, parent);
+    parent.wantedBelow(this.#plexus, target, wanted, forStates);
   }
 }
 

@@ -16,13 +16,15 @@ describe("Interest", () => {
 
   test("knows what holders other than a given one want", () => {
     const interest = new Interest();
-    expect(interest.holdersOf("dev.X")).toEqual([]);
+    expect(interest.isWantedByOthers("dev.X", one)).toBe(false);
     interest.set("dev.X", one, true);
-    expect(interest.holdersOf("dev.X")).toEqual([one]);
+    expect(interest.isWantedByOthers("dev.X", one)).toBe(false);
+    expect(interest.isWantedByOthers("dev.X", other)).toBe(true);
     interest.set("dev.X", other, true);
-    expect(interest.holdersOf("dev.X")).toEqual([one, other]);
+    expect(interest.isWantedByOthers("dev.X", one)).toBe(true);
     interest.set("dev.>", one, true);
-    expect(interest.holdersOf("dev.>")).toEqual([one]);
+    expect(interest.isWantedByOthers("dev.>", other)).toBe(true);
+    expect(interest.isWantedByOthers("dev.>", one)).toBe(false);
   });
 
   test("finds a topic by name or pattern, for all holders and for one", () => {

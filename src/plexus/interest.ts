@@ -23,9 +23,19 @@ export class Interest {
     return true;
   }
 
-  /** The holders that subscribe to exactly this topic or pattern. */
-  holdersOf(target: TopicPattern): readonly Holder[] {
-    return this.#mapFor(target).get(target) ?? [];
+  /** Whether any other holder subscribes to exactly this topic or pattern. */
+  isWantedByOthers(target: TopicPattern, holder: Holder): boolean {
+    const holders = this.#mapFor(target).get(target) ?? [];
+    return holders.some((each) => each !== holder);
+  }
+
+  /** Whether other holders subscribe to the topic, and all of them do so in `other` too. */
+  areOthersIn(other: Interest, topic: string, holder: Holder): boolean {
+    const theirs = other.#topics.get(topic);
+    if (theirs === undefined || !other.isWantedByOthers(topic, holder)) return false;
+    return (this.#topics.get(topic) ?? []).every(
+      (each) => each === holder || theirs.includes(each),
+    );
   }
 
   /** Whether any holder subscribes to exactly this topic or pattern. */

@@ -77,6 +77,8 @@ const pullBytesMax = 4 * 1024 * 1024;
 const subjectsByteCountMax = 2_048;
 /** The maximum delay between attempts to start a consumer. */
 const startRetryMsMax = 1_000;
+/** The wait for the last pull requests leaves this much of the time for closing to the later steps. */
+const reservedMsMax = 500;
 /** A worker has made the subscriptions of a deploy this long after its first one took effect. */
 const startUpMs = 60_000;
 
@@ -605,8 +607,11 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     const consumers = [...this.#consumers].filter((each) => this.#feedOf(each) === undefined);
     const hasWork = consumers.length + this.#leaving.size > 0 || this.#receiver.inFlight.count > 0;
     if (this.#options.service === undefined || !hasWork) return this.#drained;
+    const pullsEndMs = endsMs - Math.min(reservedMsMax, (endsMs - systemClock.nowMs()) / 2);
     this.#drained ??= closeWithin(endsMs, (lingerOver) =>
-      this.#finishMessages(consumers, lingerOver),
+      closeWithin(pullsEndMs, (pullsOver) =>
+        this.#finishMessages(consumers, lingerOver, pullsOver),
+      ),
     );
     return this.#drained;
   }
@@ -614,10 +619,11 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   async #finishMessages(
     consumers: readonly StreamConsumer[],
     lingerOver: Promise<void>,
+    pullsOver = lingerOver,
   ): Promise<void> {
     this.#receiver.inFlight.beginClosing();
     const all = [...consumers, ...this.#leaving];
-    await Promise.race([Promise.all(all.map((consumer) => consumer.drain())), lingerOver]);
+    await Promise.race([Promise.all(all.map((consumer) => consumer.drain())), pullsOver]);
     await Promise.race([this.#receiver.inFlight.idle(), lingerOver]);
     const unfinishedCount = this.#receiver.inFlight.close();
     for (const consumer of all) consumer.abandon();

@@ -19,7 +19,7 @@ import {
 import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { durableIdOf } from "./store.ts";
-import type { StreamOrder } from "./stream-order.ts";
+import { StreamOrder } from "./stream-order.ts";
 
 /** As many as a state has values. */
 const declinedMax = 100_000;
@@ -56,6 +56,7 @@ export class KeptReactant<T = unknown> {
   readonly receptor: Receptor;
   readonly #neuron: Neuron<T>;
   readonly #filter: HandlerFilter<Value>;
+  readonly #streamOrder = new StreamOrder();
   /** Set by `follow`. */
   #source: ReactantSource | undefined;
   /** It has only keys of the state, which limits its size. */
@@ -122,7 +123,7 @@ export class KeptReactant<T = unknown> {
 
   #admits(value: T, impulse: Impulse): boolean {
     const key = this.#keyOf(value, impulse);
-    if (this.#source?.streamOrder.admits(key, impulse) === false) return false;
+    if (!this.#streamOrder.admits(key, impulse)) return false;
     if (!this.#filter.admitsMessage(key, messageIdOf(impulse))) return false;
     this.check(key);
     return true;
@@ -173,6 +174,7 @@ export class KeptReactant<T = unknown> {
     // Each sender may have a value.
     if (!this.#neuron.hasKeys) this.#pending.set(key, pending);
     const { value, impulse } = next;
+    this.#streamOrder.follow(key, source.streamOrder);
     this.#replayed = impulse;
     void pending.context.runInAsyncScope(() => this.receptor.take(value, impulse, source.recorder));
     this.#replayed = undefined;

@@ -19,6 +19,10 @@ export class StateSubscriptions {
     this.update();
   }
 
+  get isEmpty(): boolean {
+    return this.#subscriptions.size === 0;
+  }
+
   /** Resolves when all are in effect. */
   async ready(): Promise<void> {
     await Promise.all([...this.#subscriptions.values()].map(({ ready }) => ready));

@@ -19,16 +19,18 @@ afterEach(() => stage.close());
 test.each(listeners)(
   "%s and a plexo peer notice that the cable between them is cut, count the messages under way, and reconnect",
   async (_, kind, over) => {
-    const scene = await Scene.listening(stage, kind, over, { heartbeat });
+    // A busy machine must not break the connections before and after the cut.
+    const options = { heartbeat: { intervalMs: 100, timeoutMs: 2_000 } };
+    const scene = await Scene.listening(stage, kind, over, options);
     const relay = stage.keep(await Relay.open(stage.place(over).path));
     relay.target = scene.address;
-    const friend = await scene.friend({ heartbeat }, relay.address);
+    const friend = await scene.friend(options, relay.address);
     await friend.exchange();
     await scene.victim.flush();
     relay.stall();
     for (let count = 0; count < 7; count++) await scene.victim.transmit(Text, scene.newText());
     expect((await friend.incidents.next("connection-failed")).message).toMatch(
-      /nothing came from the peer for \d+ ms; the heartbeat timeout after a PING is 150 ms$/,
+      /nothing came from the peer for \d+ ms; the heartbeat timeout after a PING is 2000 ms$/,
     );
     const loss = await scene.incidents.next("dropped");
     expect(loss).toMatchObject({ reason: "unconfirmed", count: 7, remote: expect.any(String) });

@@ -359,6 +359,23 @@ test.each(["before", "after"])(
   },
 );
 
+test("a handler with kept gets no backlog of an earlier sender after a newer value", async () => {
+  const { server, join, untilAcked } = await openShop();
+  await paceClockBy(server);
+  const Flag = typeOf("Flag", { keep: "name" });
+  const [member, earlier, later] = [await join({ service: "api" }), await join(), await join()];
+  for (const n of [1, 2]) await earlier.transmit(Flag, { name: "a", n }, { confirm: true });
+  await earlier.close({ lingerMs: 60_000 });
+  const [seen, handled] = [[], []];
+  await member.react(Flag, ({ n }) => void seen.push(n), { kept: true }).ready;
+  await later.transmit(Flag, { name: "a", n: 3 }, { confirm: true });
+  await expect.poll(() => seen.at(-1)).toBe(3);
+  member.react(Flag, ({ n }) => void handled.push(n));
+  await expect.poll(() => handled).toEqual([1, 2, 3]);
+  await untilAcked("api");
+  expect(seen.slice(seen.indexOf(3))).toEqual([3]);
+});
+
 test("a state gets every change at the stream's consumer limit", async () => {
   const { server, streams, join, incidents } = await openShop();
   await streams.add({ name: "SHOP", subjects: ["shop.>"], max_consumers: 1 });

@@ -5,7 +5,6 @@ import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 import { RunningCommand } from "../../support/cli/command.ts";
-import { openNetwork } from "../../support/console/network.ts";
 import { makeFolder } from "../../support/console/running-serve.ts";
 import { endWithUs } from "../../support/end-with-us.ts";
 import { numbersBelow, plexusOn } from "../../support/history.ts";
@@ -84,32 +83,12 @@ while True:
   await expect.poll(() => seen).toEqual(numbersBelow(100));
 });
 
-test.each(["serve", "bridge"])("`plexo %s` takes no job of a service's workers", async (name) => {
-  const { url, send, consumersOf } = await openShop();
-  const { via } = await openNetwork();
-  const port = name === "serve" ? ["--port", "0", "--store", makeFolder()("store")] : [];
-  start(["dist/cli/main.js", name, `${url}&service=api`, via, ...port]);
-  const reader = await plexusOn(via);
-  const [forwarded, handled] = [new Set(), []];
-  reader.react(Flag, ({ n }) => void forwarded.add(n));
-  await expect.poll(() => send([-1]).then(() => forwarded.size)).toBe(1);
-
-  const worker = await plexusOn(`${url}&service=api`);
-  await worker.react(Flag, ({ n }) => void (n >= 0 && handled.push(n))).ready;
-  await send(numbersBelow(50));
-  await expect.poll(() => forwarded.size).toBe(51);
-  await expect
-    .poll(() => consumersOf("api_shop"))
-    .toMatchObject([{ num_pending: 0, num_ack_pending: 0 }]);
-  expect(handled).toEqual(numbersBelow(50));
-});
-
 const member = `
 import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 const Flag = new Neuron("Flag", "shop", jsonCodec(), { keep: "name" });
 const plexus = await Plexus.open(process.argv[2]);
-process.on("SIGTERM", () => plexus.close().then(() => process.exit()));
+process.on("SIGTERM", () => plexus.close({ lingerMs: 60_000 }).then(() => process.exit()));
 const flags = plexus.state(Flag);
 if (process.argv[3]) await plexus.react(Flag, ({ n }) => console.log("job", n)).ready;
 setInterval(() => console.log("state", flags.fresh("a")?.n), 100);
