@@ -88,6 +88,8 @@ describe("the command plexo, as processes,", () => {
       process.once("beforeExit", () => console.log("drained"));`;
     const wrong = command.start(["--no-such-option"], {
       import: `data:text/javascript,${encodeURIComponent(probe)}`,
+      // Without it, Node would put its compile cache into the working directory.
+      env: { TEMP: tmpdir() },
     });
     expect(await wrong.exitCode).toBe(2);
     expect(wrong.stdout.lines).toEqual(["drained"]);
