@@ -4,7 +4,8 @@
  * A sender with an older value of a key than a stale sender of its store is a restored backup, or
  * has a copy of the store. For 7 s after its own reconnect to a broker or WebSocket server, a
  * subscriber therefore waits for the stale sender, unless that has closed. The key stays stale
- * meanwhile, and further reconnects do not extend the wait.
+ * meanwhile, and further reconnects do not extend the wait. It also waits for the next heartbeat of a
+ * sender whose last one was late.
  */
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { PlexusId } from "./control-messages.ts";

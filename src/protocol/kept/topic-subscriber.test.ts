@@ -441,6 +441,45 @@ describe("just after a reconnect, a second sender with a stale sender's store", 
   });
 });
 
+describe("a second sender with an older copy of the store of a sender whose heartbeats are late", () => {
+  const beat = { kind: "beat", number: 1, latest: 0, intervalMs: 1_000, storeId: "store" };
+
+  function meetCopy() {
+    const view = new SubscriberView<number>(10, () => {});
+    const subscriber = new TopicSubscriber(view, { ...owner, probe: () => 1 }, 0);
+    const beatLate = (nowMs) =>
+      subscriber.handleHeartbeat({ ...beat, from: "original", sentAtMs: -8_000 }, nowMs);
+    const send = (sender, version, nowMs) => {
+      const id = { sender, sequence: 0 };
+      subscriber.handleMessage(id, nowMs);
+      subscriber.put("a", version, id, { isDurable: true, version, durableId: `first.${version}` });
+      subscriber.handleHeartbeat({ ...beat, from: sender }, nowMs);
+    };
+    send("original", 2, 0);
+    beatLate(3_000);
+    for (const nowMs of [10_000, 11_000]) subscriber.wake(nowMs);
+    send("copy", 1, 20_000);
+    const shown = () => `${view.current("a").value} ${view.current("a").stale?.reason ?? "fresh"}`;
+    return { subscriber, shown, beatLate };
+  }
+
+  test("does not take over while those heartbeats go on", () => {
+    const { subscriber, shown, beatLate } = meetCopy();
+    expect(shown()).toBe("2 delayed");
+    beatLate(21_000);
+    subscriber.handleHeartbeat({ ...beat, from: "copy" }, 23_000);
+    subscriber.wake(24_000);
+    expect(shown()).toBe("2 delayed");
+  });
+
+  test("takes over when they have stopped", () => {
+    const { subscriber, shown } = meetCopy();
+    subscriber.handleHeartbeat({ ...beat, from: "copy" }, 23_000);
+    subscriber.wake(23_500);
+    expect(shown()).toBe("1 fresh");
+  });
+});
+
 test("a program that restarts during a repeated sync is no copy, and replaces its predecessor", () => {
   const following = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
   const beat = { kind: "beat", number: 1, latest: 0, intervalMs: 1_000, storeId: "store" };

@@ -533,12 +533,20 @@ export class TopicSubscriber<T> {
     for (const id of this.view.staleSendersWithValues()) {
       if (!this.#stores.areOneProgram(successor.id, id)) continue;
       // Further reconnects do not extend the wait.
-      const atMs = this.#deferredEvictions.get(id)?.atMs ?? this.#reconnectedMs + reconnectSpreadMs;
+      const atMs = this.#deferredEvictions.get(id)?.atMs ?? this.#heardByMs(id, nowMs);
       if (nowMs < atMs && this.#mayBeOriginal(id, successor)) {
         this.#deferredEvictions.set(id, { successor, atMs });
         this.#checkAtMs = Math.min(this.#checkAtMs, atMs);
       } else this.#evict(id, successor);
     }
+  }
+
+  /** When a stale sender that is running will have been heard again, after a reconnect or behind a backlog. */
+  #heardByMs(id: PlexusId, nowMs: number): number {
+    const liveness = this.#senders.get(id)?.liveness;
+    const lateMs =
+      liveness?.isLate === true ? nowMs + liveness.silenceMs : Number.NEGATIVE_INFINITY;
+    return Math.max(lateMs, this.#reconnectedMs + reconnectSpreadMs);
   }
 
   /** Whether a stale sender may still be running, while its successor has an older copy of its store. */
