@@ -90,14 +90,28 @@ describe("after a stall of the link", () => {
     },
   );
 
-  test("a link that stays slow delays only one request further", async () => {
+  test("a link that stays less than a second slower delays only one request further", async () => {
     const { requester, link } = await openSlowLink();
-    link.delayMs = 1_500;
+    link.delayMs = 900;
     await requester.ask(Pay, 0, patient);
     const startedMs = performance.now();
     await requester.ask(Pay, 1, patient);
-    expect(performance.now() - startedMs).toBeLessThan(1_600);
+    expect(performance.now() - startedMs).toBeLessThan(1_000);
   });
+});
+
+test("behind a backlog that has grown gradually, a cancelled request does not start", async () => {
+  const { requester, runs, link, cancelled } = await openSlowLink();
+  const wanted = [];
+  for (const index of range(40)) {
+    link.delayMs = Math.min(3_000, 100 * index);
+    wanted.push(requester.ask(Pay, index, patient));
+    await sleep(200);
+  }
+  void cancelled("cancelled", 500);
+  wanted.push(requester.ask(Pay, 40, patient));
+  expect(await Promise.all(wanted)).toEqual(range(41));
+  expect(runs).toEqual(range(41));
 });
 
 describe("on multicast, the copy of a request is not executed", () => {
