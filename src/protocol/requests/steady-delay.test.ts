@@ -33,12 +33,24 @@ test("a request does not start if the handshake took longer than its timeout", (
 });
 
 test.each([
-  [5_000, 0],
-  [5_600, undefined],
+  [8_000, 0],
+  [8_600, undefined],
 ])("a steady delay shortens the time for which a request may wait (%i)", (nowMs, started) => {
-  const { request, next } = opened(2_000, 2_500);
-  request(0, 2_500, 3_000);
+  const { request, receive, next } = opened(2_000, 2_500);
+  request(0, 2_500, 6_000);
+  receive({ kind: "hello", sentMs: 5_100 }, 7_600);
   expect(next(nowMs)).toBe(started);
+});
+
+test("after a slow handshake, a request waits for the frames that were sent before it arrived", () => {
+  const { request, receive, next } = opened(2_000, 2_500);
+  for (const id of [0, 1]) request(id, 2_500, 20_000);
+  expect(next(5_000)).toBeUndefined();
+  receive({ kind: "hello", sentMs: 3_000 }, 5_500);
+  expect(next(5_500)).toBeUndefined();
+  receive({ kind: "cancel", id: 0 }, 6_300);
+  receive({ kind: "hello", sentMs: 5_100 }, 7_600);
+  expect([next(7_600), next(7_600)]).toEqual([1, undefined]);
 });
 
 test("a delay that lasts for an hour does not become clock drift", () => {
