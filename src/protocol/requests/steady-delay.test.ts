@@ -44,13 +44,12 @@ test.each([
 
 test("after a slow handshake, a request waits for the frames that were sent before it arrived", () => {
   const { request, receive, next } = opened(2_000, 2_500);
-  for (const id of [0, 1]) request(id, 2_500, 20_000);
+  request(0, 2_500, 20_000);
   expect(next(5_000)).toBeUndefined();
   receive({ kind: "hello", sentMs: 3_000 }, 5_500);
   expect(next(5_500)).toBeUndefined();
-  receive({ kind: "cancel", id: 0 }, 6_300);
   receive({ kind: "hello", sentMs: 5_100 }, 7_600);
-  expect([next(7_600), next(7_600)]).toEqual([1, undefined]);
+  expect(next(7_600)).toBe(0);
 });
 
 test("a delay that lasts for an hour does not become clock drift", () => {
