@@ -242,3 +242,16 @@ test("whoever asks is told the troubles anew, with the time", () => {
   expect(announcer.cache.latest).toBeGreaterThan(latest);
   expect(descriptions().troubles.toldMs).toBeGreaterThan(0);
 });
+
+test("the counts of all types change in the same update, twice a second", () => {
+  const types = ["a", "b"].map((name) => ({ ...atRest, topic: `${name}.json`, reactantCount: 1 }));
+  for (const type of types) type.sentCount = 0;
+  const { announcer } = announcerOf(types);
+  const changedMs = [];
+  for (let nowMs = 0; nowMs <= 2_000; nowMs += 100) {
+    types[0].deliveredCount += 1;
+    if (nowMs >= 700) types[1].deliveredCount += 1;
+    if (announcer.update(nowMs)) changedMs.push(nowMs);
+  }
+  expect(changedMs).toEqual([0, 500, 1_000, 1_500, 2_000]);
+});

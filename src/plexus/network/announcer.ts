@@ -47,8 +47,8 @@ export interface NodeInfo {
 const typesMax = 10_000;
 /** How many of the latest troubles of each topic are sent. */
 const troublesMax = 8;
-/** How often the node description is refreshed; transports seldom change. */
-const nodeIntervalMs = 500;
+/** How often the counts and the node description are refreshed. They share one message. */
+const refreshIntervalMs = 500;
 /**
  * An observer that cannot know its peers waits 250 ms for replies. Schemas that are not serialized
  * within this budget follow in later updates.
@@ -70,7 +70,7 @@ export class Announcer {
   #node = "";
   #typeCount = 0;
   #isPartial = false;
-  #nodeAtMs = Number.NEGATIVE_INFINITY;
+  #refreshedMs = Number.NEGATIVE_INFINITY;
   #sequence = 0;
   readonly #schemaBudget = new SchemaBudget();
   #seenCount = 0;
@@ -100,6 +100,8 @@ export class Announcer {
   update(nowMs: number, isRequested = false): boolean {
     const { latest } = this.cache;
     const isFirst = this.#node === "";
+    const isDue = isFirst || isRequested || nowMs >= this.#refreshedMs + refreshIntervalMs;
+    if (isDue) this.#refreshedMs = nowMs;
     const gone = new Set(this.#types.keys());
     let typeCount = 0;
     let hasNewType = false;
@@ -137,7 +139,7 @@ export class Announcer {
         continue;
       }
       const description = this.isCounting
-        ? type.update(sample, nowMs, isRequested)
+        ? type.update(sample, nowMs, isDue)
         : type.updateStructure(sample);
       if (description === undefined) continue;
       const mayNameField = this.#info.announcesSchemas && !sample.question?.asked.codec.isSecret;
@@ -151,10 +153,9 @@ export class Announcer {
     for (const topic of gone) this.#forget(topic);
     const hasSwitched = this.isCounting !== this.#wasCounting;
     this.#wasCounting = this.isCounting;
-    const isDue = isFirst || isRequested || hasSwitched || nowMs >= this.#nodeAtMs + nodeIntervalMs;
-    if (isDue || hasNewType || typeCount !== this.#typeCount || wasPartial !== this.#isPartial) {
+    const hasOtherTypes = hasNewType || typeCount !== this.#typeCount;
+    if (isDue || hasSwitched || hasOtherTypes || wasPartial !== this.#isPartial) {
       this.#typeCount = typeCount;
-      this.#nodeAtMs = nowMs;
       // A bridge withholds the node until it uses a topic that may cross; see `ProgramFilter`.
       this.#announceNode(isRequested || hasNewType);
     }

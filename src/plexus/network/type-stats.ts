@@ -36,8 +36,6 @@ export interface TypeSample {
   readonly isReply?: boolean | undefined;
 }
 
-/** Counts, which change with each message, are sent at most this often. */
-const countIntervalMs = 500;
 /** Rates cover the last one to two such periods. */
 const rateWindowMs = 5_000;
 /** The fewest messages that give a rate before a whole window has passed. */
@@ -85,7 +83,6 @@ export class TypeStats {
   #announced: TypeSample | undefined;
   /** True if the last description came from `updateStructure`. */
   #hasOldCounts = false;
-  #announcedMs = Number.NEGATIVE_INFINITY;
   #announcedPerSecond: number | undefined;
   #sentCount: number;
   #lastSentMs: number | undefined;
@@ -103,13 +100,13 @@ export class TypeStats {
   }
 
   /**
-   * @param isRequested True if an observer is about to get its first sample, which has to be current.
+   * @param isDue False if a change of the counts alone must wait for a later update.
    * @returns Undefined if there is nothing to send.
    */
   update(
     sample: TypeSample,
     nowMs: number,
-    isRequested: boolean,
+    isDue: boolean,
   ): Omit<TypeDescription, "withheldFrom"> | undefined {
     const { topic, sentCount, reactantCount, deliveredCount, waitingCount } = sample;
     const { isForwarded, receiverCount, awaitedCount, answerTopic } = sample;
@@ -125,8 +122,7 @@ export class TypeStats {
       announced.sentCount > 0 === sentCount > 0;
     const perSecond = this.#perSecond(sentCount, nowMs);
     const isRateNew = this.#announcedPerSecond === undefined && perSecond !== undefined;
-    if (isSame && !isRateNew && !isRequested && nowMs < this.#announcedMs + countIntervalMs)
-      return undefined;
+    if (isSame && !isRateNew && !isDue) return undefined;
     const hasSameCounts =
       announced !== undefined &&
       counted.every((name) => announced[name] === sample[name]) &&
@@ -135,7 +131,6 @@ export class TypeStats {
     const isStuck = waitingCount > 0 && this.#busySinceMs !== undefined;
     if (hasSameCounts && !isStuck && this.#announcedPerSecond === perSecond) return undefined;
     this.#announced = sample;
-    this.#announcedMs = nowMs;
     this.#announcedPerSecond = perSecond;
     const lastSentMs = this.#lastSentMs;
     return {
