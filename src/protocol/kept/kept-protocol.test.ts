@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { decodeKeptMessage, encodeKeptMessage } from "./control-codec.ts";
 import { KeptProtocol } from "./kept-protocol.ts";
 import { SubscriberView } from "./subscriber-view.ts";
 import { CacheBudget, TopicCache } from "./topic-cache.ts";
@@ -289,4 +290,84 @@ test("a withdrawal announces no shorter interval than the wait for the next hear
   expect(protocol.drain().map(({ message }) => message.intervalMs)).toEqual([5_000]);
   protocol.wake(6_000);
   expect(protocol.drain().map(({ message }) => message.intervalMs)).toEqual([1_000]);
+});
+
+/** A plexus that keeps one value, and has these subscribers: [id, channel, neighbour, hops]. */
+function followedBy(channels, subscribers, { keeps }) {
+  const protocol = new KeptProtocol({ id: "me", channels: () => channels });
+  const cache = new TopicCache(topic, new CacheBudget({ keysMax: 10, bytesMax: 1_000 }));
+  cache.keep("front", { sequence: 0, payload: new Uint8Array(1), fields: new Uint8Array(0) });
+  if (keeps) protocol.serve(topic, cache, 0, false);
+  for (const [from, channel, peer, hops] of subscribers) {
+    const follow = { kind: "follow", topic, from, hops, number: 0, leaseMs: 30_000, isNew: false };
+    protocol.receive({ message: follow, route: { channel, peer } }, 0);
+  }
+  protocol.wake(500);
+  protocol.drain();
+  const sent = () => protocol.drain().map(({ route, message }) => [route.peer, message.to]);
+  return { protocol, sent };
+}
+
+const broadcastChannel = () => ({ ...channelTo(), isShared: true, isBroadcastOnly: true });
+const change = { kind: "told", topic, from: "sender", hops: 0, values: [], isPushed: true };
+
+test("a change goes once to a broadcast channel, and once to each neighbour elsewhere", () => {
+  const [group, links] = [broadcastChannel(), channelTo("bridge", "c")];
+  const subscribers = [
+    ["a", group, "a", 0],
+    ["b", group, "b", 0],
+    ["behind a", group, "a", 1],
+    ["also behind a", group, "a", 1],
+    ["bridge", links, "bridge", 0],
+    ["behind bridge", links, "bridge", 1],
+    ["c", links, "c", 0],
+  ];
+  const { protocol, sent } = followedBy([group, links], subscribers, { keeps: true });
+  protocol.pushChanges(topic, -1, 500);
+  expect(sent()).toEqual([
+    [undefined, ["a", "b"]],
+    ["a", ["behind a"]],
+    ["a", ["also behind a"]],
+    ["bridge", ["bridge", "behind bridge"]],
+    ["c", ["c"]],
+  ]);
+});
+
+test("a bridge forwards a change once for each route, unless it was a broadcast", () => {
+  const [group, links] = [broadcastChannel(), channelTo("sender", "c")];
+  const subscribers = [
+    ["a", group, "a", 0],
+    ["b", group, "b", 0],
+    ["c", links, "c", 0],
+  ];
+  const { protocol, sent } = followedBy([group, links], subscribers, { keeps: false });
+  const message = { ...change, to: ["me", "a", "b", "a", "c", "unknown"] };
+  protocol.receive({ message, route: { channel: links, peer: "sender" } }, 500);
+  expect(sent()).toEqual([
+    [undefined, ["a", "b"]],
+    ["c", ["c"]],
+  ]);
+  protocol.receive({ message, route: { channel: group, peer: "sender" } }, 500);
+  expect(sent()).toEqual([]);
+});
+
+test("only senders acknowledge the probe of a subscriber whose heartbeats are late", () => {
+  const channel = channelTo("sender");
+  const route = { channel, peer: "sender" };
+  const view = new SubscriberView(10, () => {});
+  const subscriber = new KeptProtocol({ id: "reader", channels: () => [channel] });
+  subscriber.subscribe(topic, view, 0);
+  subscriber.wake(10_000);
+  const beat = { kind: "beat", topic, from: "sender", hops: 0, number: 0, latest: -1 };
+  const late = { ...beat, intervalMs: 1_000, sentAtMs: view.wallClockMs() - 60_000 };
+  subscriber.drain();
+  subscriber.receive({ message: late, route }, 10_001);
+  const { message } = subscriber.drain().find((output) => output.message?.kind === "follow");
+  const probe = decodeKeptMessage(encodeKeptMessage({ ...message, from: "1".repeat(16) }));
+  const acknowledgements = [true, false].map((keeps) => {
+    const { protocol } = followedBy([channel], [], { keeps });
+    protocol.receive({ message: probe, route }, 500);
+    return protocol.drain().filter((output) => output.message?.kind === "here").length;
+  });
+  expect(acknowledgements).toEqual([1, 0]);
 });

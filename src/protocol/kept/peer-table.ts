@@ -1,4 +1,5 @@
 /** The table of other plexuses that have sent control messages about one topic. */
+import { obtain } from "../../util/collections/obtain.ts";
 import { type Channel, type Route, relays } from "./channel.ts";
 import type { PlexusId } from "./control-messages.ts";
 import { Peer } from "./peer.ts";
@@ -9,6 +10,12 @@ export const leaseMs = 30_000;
 export const renewalMs: number = leaseMs / 3;
 /** The size limit of the table. Further plexuses are ignored. */
 const peersMax = 16_384;
+
+/** The addressees of one message, and where it goes next. */
+export interface Recipients {
+  readonly route: Route;
+  readonly to: readonly PlexusId[];
+}
 
 export class PeerTable extends Map<PlexusId, Peer> {
   /** When to check for expired entries. */
@@ -68,6 +75,30 @@ export class PeerTable extends Map<PlexusId, Peer> {
       (except !== undefined || !remote.wanted.isUnmatched) &&
       relays(except, remote.routeToSubscriber.channel);
     return distinctRoutes(this.#subscribers, isWanted, true);
+  }
+
+  /**
+   * Groups the plexuses that one message can reach: those behind one neighbour, or all neighbours on
+   * a broadcast channel. Bridges do not forward such a broadcast, so a plexus behind them stays alone.
+   * @param routeOf Returns undefined to leave a plexus out. Unknown plexuses are left out too.
+   */
+  groupByRoute(
+    ids: Iterable<PlexusId>,
+    routeOf: (remote: Peer) => Route | undefined = (remote) => remote.routeToSubscriber,
+  ): Recipients[] {
+    const byChannel = new Map<Channel, Map<unknown, { route: Route; to: PlexusId[] }>>();
+    for (const id of ids) {
+      const remote = this.get(id);
+      const route = remote && routeOf(remote);
+      if (remote === undefined || route === undefined) continue;
+      const { channel } = route;
+      const isNeighbour = remote.follow?.hops === 0;
+      const key = !channel.isBroadcastOnly ? route.peer : isNeighbour ? channel : remote;
+      const groups = obtain(byChannel, channel, () => new Map());
+      const group = obtain(groups, key, () => ({ route, to: [] }));
+      if (group.to.push(id) > 1 && key === channel) group.route = { channel, peer: undefined };
+    }
+    return [...byChannel.values()].flatMap((groups) => [...groups.values()]);
   }
 }
 

@@ -88,10 +88,15 @@ export class Publications {
     );
   }
 
-  /** @param after The last change that the subscriber has. */
-  sendSnapshot(publication: Publication, to: string, after: number, isPushed = false): void {
+  /** @param after The last change that the subscribers have. */
+  sendSnapshot(
+    publication: Publication,
+    to: readonly string[],
+    after: number,
+    isPushed = false,
+  ): void {
     const { sender, topic, cache } = publication;
-    const head = { topic, from: sender.id, hops: 0, to: [to], name: sender.host.senderName };
+    const head = { topic, from: sender.id, hops: 0, to, name: sender.host.senderName };
     for (const part of snapshotParts(cache, after))
       this.#link.sendControl({ kind: "told", ...head, isPushed, ...part });
   }
