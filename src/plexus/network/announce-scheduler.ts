@@ -82,12 +82,12 @@ export class AnnounceScheduler implements ControlHandler {
     this.#timer.unref();
   }
 
-  /** Sends the types that were first used since the last update. */
+  /** Sends the last counts, and the types that were first used since the last update. */
   closing(): void {
     const isObserved = this.#timer !== undefined && !this.#isClosed;
     this.#timer?.cancel();
     this.#isClosed = true;
-    if (isObserved) this.#update();
+    if (isObserved) this.#update(this.#announcer.isCounting);
   }
 
   close(): void {

@@ -254,4 +254,6 @@ test("the counts of all types change in the same update, twice a second", () => 
     if (announcer.update(nowMs)) changedMs.push(nowMs);
   }
   expect(changedMs).toEqual([0, 500, 1_000, 1_500, 2_000]);
+  types[0].answerTopic = "reply.json";
+  expect(announcer.update(2_100)).toBe(true);
 });

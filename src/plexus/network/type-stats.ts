@@ -117,8 +117,7 @@ export class TypeStats {
     const announced = this.#announced;
     const isSame =
       announced !== undefined &&
-      announced.reactantCount === reactantCount &&
-      announced.awaitedCount === awaitedCount &&
+      hasSameStructure(announced, sample) &&
       announced.sentCount > 0 === sentCount > 0;
     const perSecond = this.#perSecond(sentCount, nowMs);
     const isRateNew = this.#announcedPerSecond === undefined && perSecond !== undefined;
@@ -161,12 +160,7 @@ export class TypeStats {
    */
   updateStructure(sample: TypeSample): Omit<TypeDescription, "withheldFrom"> | undefined {
     const announced = this.#hasOldCounts ? this.#announced : undefined;
-    const isSame =
-      announced !== undefined &&
-      structural.every((name) => announced[name] === sample[name]) &&
-      isSender(announced) === isSender(sample) &&
-      isSameKept(announced.kept, sample.kept, keptOptions);
-    if (isSame) return undefined;
+    if (announced !== undefined && hasSameStructure(announced, sample)) return undefined;
     this.#announced = sample;
     this.#hasOldCounts = true;
     const { topic, sentCount, reactantCount, deliveredCount, waitingCount } = sample;
@@ -225,6 +219,14 @@ export class TypeStats {
     if (elapsedMs < ratedMsMin || !isKnown) return undefined;
     return Number(((count * 1_000) / elapsedMs).toPrecision(count < 10 ? 1 : 2));
   }
+}
+
+function hasSameStructure(one: TypeSample, other: TypeSample): boolean {
+  return (
+    structural.every((name) => one[name] === other[name]) &&
+    isSender(one) === isSender(other) &&
+    isSameKept(one.kept, other.kept, keptOptions)
+  );
 }
 
 function isSameKept(

@@ -6,7 +6,7 @@ import type { Snapshot } from "./control-messages.ts";
 import { retryMs } from "./initial-sync.ts";
 import { SequenceTracker } from "./sequence-tracker.ts";
 
-/** A `Follow` that all plexuses acknowledge, and its time by the view's clock. */
+/** A `Follow` that senders acknowledge, and its time by the view's clock. */
 export interface Probe {
   readonly number: number;
   readonly atMs: number;

@@ -311,7 +311,7 @@ function followedBy(channels, subscribers, { keeps }) {
 const broadcastChannel = () => ({ ...channelTo(), isShared: true, isBroadcastOnly: true });
 const change = { kind: "told", topic, from: "sender", hops: 0, values: [], isPushed: true };
 
-test("a change goes once to a broadcast channel, and once to each neighbour elsewhere", () => {
+test("a change goes once to a broadcast channel, and elsewhere once for all behind a neighbour", () => {
   const [group, links] = [broadcastChannel(), channelTo("bridge", "c")];
   const subscribers = [
     ["a", group, "a", 0],
@@ -320,6 +320,7 @@ test("a change goes once to a broadcast channel, and once to each neighbour else
     ["also behind a", group, "a", 1],
     ["bridge", links, "bridge", 0],
     ["behind bridge", links, "bridge", 1],
+    ["farther behind", links, "bridge", 2],
     ["c", links, "c", 0],
   ];
   const { protocol, sent } = followedBy([group, links], subscribers, { keeps: true });
@@ -328,12 +329,13 @@ test("a change goes once to a broadcast channel, and once to each neighbour else
     [undefined, ["a", "b"]],
     ["a", ["behind a"]],
     ["a", ["also behind a"]],
-    ["bridge", ["bridge", "behind bridge"]],
+    ["bridge", ["bridge"]],
+    ["bridge", ["behind bridge", "farther behind"]],
     ["c", ["c"]],
   ]);
 });
 
-test("a bridge forwards a change once for each route, unless it was a broadcast", () => {
+test("a bridge forwards a change once for each route to subscribers, unless it was a broadcast", () => {
   const [group, links] = [broadcastChannel(), channelTo("sender", "c")];
   const subscribers = [
     ["a", group, "a", 0],
@@ -341,7 +343,10 @@ test("a bridge forwards a change once for each route, unless it was a broadcast"
     ["c", links, "c", 0],
   ];
   const { protocol, sent } = followedBy([group, links], subscribers, { keeps: false });
-  const message = { ...change, to: ["me", "a", "b", "a", "c", "unknown"] };
+  const beat = { kind: "beat", topic, from: "other", hops: 0, number: 0, latest: -1 };
+  protocol.receive({ message: beat, route: { channel: links, peer: "other" } }, 500);
+  protocol.drain();
+  const message = { ...change, to: ["me", "a", "b", "a", "c", "other", "unknown"] };
   protocol.receive({ message, route: { channel: links, peer: "sender" } }, 500);
   expect(sent()).toEqual([
     [undefined, ["a", "b"]],

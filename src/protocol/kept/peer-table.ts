@@ -78,8 +78,9 @@ export class PeerTable extends Map<PlexusId, Peer> {
   }
 
   /**
-   * Groups the plexuses that one message can reach: those behind one neighbour, or all neighbours on
-   * a broadcast channel. Bridges do not forward such a broadcast, so a plexus behind them stays alone.
+   * Groups the plexuses that one message can reach: on a broadcast channel all neighbours, and
+   * elsewhere those behind one neighbour. A bridge never shares a message that it must forward, because
+   * it may hold its own back.
    * @param routeOf Returns undefined to leave a plexus out. Unknown plexuses are left out too.
    */
   groupByRoute(
@@ -93,10 +94,12 @@ export class PeerTable extends Map<PlexusId, Peer> {
       if (remote === undefined || route === undefined) continue;
       const { channel } = route;
       const isNeighbour = remote.follow?.hops === 0;
-      const key = !channel.isBroadcastOnly ? route.peer : isNeighbour ? channel : remote;
+      const isShared = channel.isBroadcastOnly ? isNeighbour : !isNeighbour;
+      const shared = channel.isBroadcastOnly ? { channel, peer: undefined } : route;
       const groups = obtain(byChannel, channel, () => new Map());
-      const group = obtain(groups, key, () => ({ route, to: [] }));
-      if (group.to.push(id) > 1 && key === channel) group.route = { channel, peer: undefined };
+      const group = obtain(groups, isShared ? shared.peer : remote, () => ({ route, to: [] }));
+      group.to.push(id);
+      if (group.to.length > 1) group.route = shared;
     }
     return [...byChannel.values()].flatMap((groups) => [...groups.values()]);
   }

@@ -49,8 +49,8 @@ export interface TopicSubscriberOwner {
   /** True for a topic of plexo itself, whose sync continues after `ready` for slow plexuses. */
   readonly isInternal?: boolean;
   requestResync(sender: PlexusId, since: number): void;
-  /** Sends a `Follow` that all plexuses acknowledge, and returns its number. */
-  probe(): number;
+  /** Sends a `Follow` that requests acknowledgements, and returns its number. */
+  probe(asksOnlySenders: boolean): number;
   /** A kept value has arrived, and must be passed to `put`. */
   valueReceived(sender: PlexusId, value: ReceivedValue): void;
   /** True while messages from the sender may be waiting here unread. */
@@ -391,7 +391,9 @@ export class TopicSubscriber<T> {
   }
 
   #probe(): Probe {
-    return { atMs: this.view.nowMs(), number: this.#owner.probe() };
+    // It may overtake a `Follow` that needs the replies of all plexuses.
+    const asksOnlySenders = !this.isNew && this.#routeProbe === undefined;
+    return { atMs: this.view.nowMs(), number: this.#owner.probe(asksOnlySenders) };
   }
 
   /**
