@@ -65,7 +65,8 @@ test.each([
   ["a second before it", ["value", 1_000], ["program", 2_000], 1_000],
   ["just before it, at a rounded time", ["value", 1_000, 1_001], ["program", 1_000.5], 1_001],
   ["just after it, as after a stall", ["program", 1_000], ["value", 1_005], 1_005],
-  ["much later", ["program", 1_000], ["value", 4_000], 1_000],
+  ["at its own timeout, having sent no heartbeat", ["program", 1_600], ["value", 3_600], 3_600],
+  ["much later", ["program", 1_000], ["value", 8_000], 1_000],
 ])("the time of a failure, if a program's value turns stale %s", async (_, one, other, ms) => {
   const { handlers, add, send, program } = open();
   program(0, "probe", "running");
