@@ -38,13 +38,18 @@ function network(neuron = SetPoint) {
     await sleep(100);
     return cable;
   };
-  const controller = ({ offsetMs = 0, reads = false, store = memoryStore() } = {}) => {
+  const controller = ({
+    offsetMs = 0,
+    reads = false,
+    store = memoryStore(),
+    settleMs = 2_000,
+  } = {}) => {
     const it = {
       start: async () => {
         it.plexus = withClock(offsetMs, () => quietPlexus({ store }));
         if (reads) it.state = it.plexus.state(neuron);
         it.cable = await join(it.plexus);
-        await sleep(2_000);
+        await sleep(settleMs);
         return it;
       },
       set: async (celsius, tank = "A", waitMs = 2_000) => {
@@ -476,4 +481,36 @@ test("a handler whose neuron has other keys than the state gets each message onc
   for (const celsius of [1, 2]) await plexus.transmit(Level, { tank: "A", celsius });
   await sleep(1_000);
   expect(handled).toEqual([1, 2]);
+});
+
+describe("the value of a sender that has crashed unnoticed", () => {
+  test.each([
+    ["a reading that its successor has sent", Level, (it) => it.set(4, "A", 100)],
+    ["a setting that its successor has sent", SetPoint, (it) => it.set(4, "A", 100)],
+    ["a setting that its successor has restored", SetPoint, () => {}],
+  ])("is not fresh after the withdrawal of %s", async (_, neuron, act) => {
+    const { controller, panel } = network(neuron);
+    const store = memoryStore();
+    const [crashed, early] = [await controller({ store }), await panel()];
+    await crashed.set(20);
+    crashed.cable.stall();
+    const successor = await controller({ store: store.copy(), settleMs: 100 });
+    await act(successor);
+    const count = early.changes.length;
+    successor.plexus.withdraw(neuron, "A");
+    await sleep(100);
+    expect(early.shown()).toBe("20 replaced");
+    await sleep(10_000);
+    expect([early.shown(), early.changes.slice(count)]).toEqual([undefined, [undefined]]);
+  });
+});
+
+test("a running sender's reading stays fresh when another withdraws a newer one", async () => {
+  const { controller, panel } = network(Level);
+  const [a, b, early] = [await controller(), await controller(), await panel()];
+  await a.set(20);
+  await b.set(4);
+  b.plexus.withdraw(Level, "A");
+  await sleep(10);
+  expect(early.shown()).toBe("20 fresh");
 });

@@ -110,7 +110,7 @@ export interface Doubts {
   readonly isOutdated?: boolean | undefined;
   /** A server's later values, one for each origin, until they arrive from their senders. Never empty. */
   readonly storedLater?: readonly StoredLater[] | undefined;
-  /** True if a later value has become stale, and this one's sender has sent no heartbeat since that arrived. */
+  /** True if a later value is stale or withdrawn, and this one's sender has sent no heartbeat since that arrived. */
   readonly isUnproven?: boolean | undefined;
   /** True if a later value has been withdrawn, and this one's sender has sent no heartbeat since. */
   readonly mayBeWithdrawn?: boolean | undefined;
@@ -188,6 +188,10 @@ export type ViewedValue<T> = Readonly<Omit<HeldValue<T>, "setTimes">>;
 export class ValueMaker {
   #count = 0;
   #lastDetails: ValueDetails = {};
+
+  get nextArrival(): number {
+    return this.#count;
+  }
 
   make<T>(given: Arrival<T>, sequence: number): HeldValue<T> {
     const details = this.#sharedDetailsOf(given.details ?? {});
