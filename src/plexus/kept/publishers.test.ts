@@ -503,6 +503,18 @@ describe("the value of a sender that has crashed unnoticed", () => {
     await sleep(10_000);
     expect([early.shown(), early.changes.slice(count)]).toEqual([undefined, [undefined]]);
   });
+
+  test("is not fresh after a withdrawal if only its snapshot has arrived", async () => {
+    const { controller, panel } = network(Level);
+    const [crashed, successor] = [await controller(), await controller()];
+    await crashed.set(20);
+    const late = await panel();
+    crashed.cable.stall();
+    await successor.set(4, "A", 100);
+    successor.plexus.withdraw(Level, "A");
+    await sleep(100);
+    expect(late.shown()).toBe("20 replaced");
+  });
 });
 
 test("a running sender's reading stays fresh when another withdraws a newer one", async () => {

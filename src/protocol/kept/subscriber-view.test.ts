@@ -182,6 +182,15 @@ test("an older value takes over from a stale one only after a heartbeat of its s
   expect(view.all("A").map(({ isStale }) => isStale)).toEqual([false, true]);
 });
 
+test("a live value stays fresh when a retained message is withdrawn", () => {
+  const view = viewOf();
+  view.put(arrival("live", 0));
+  view.conflicts.heartbeatReceived("live");
+  view.put(arrival("adapter", 0, { details: { isStored: true } }));
+  view.withdraw("adapter", 0);
+  expect(view.current("a")).toMatchObject({ value: "live0", isStale: false });
+});
+
 /** A value from a snapshot. Its version is its sender's clock, in microseconds. */
 const aged = (clockMs, keptAtMs) => ({
   details: { version: clockMs * 1_000, keptAtMs, age: "exact" },
