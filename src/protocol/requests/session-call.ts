@@ -32,6 +32,8 @@ export interface CallSession<M extends CallMessage> {
   readonly isSilent: boolean;
   /** The delay that every frame may have had; see `SteadyDelay`. */
   readonly steadyDelayMs: number;
+  /** The smallest difference so far between a frame's arrival time and its `sentMs`. */
+  readonly offsetMs: number;
   /** The call has sent its last frame. */
   completed(call: SessionCall<M>): void;
 }
@@ -54,8 +56,9 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
   resumedMs: number = Number.NEGATIVE_INFINITY;
   /** True if it has had to wait for a confirmation before. */
   wasHeld = false;
-  /** The time that was left at its arrival, if the link has no steady delay. */
-  leftMs: number = Number.POSITIVE_INFINITY;
+  #leftMs = Number.POSITIVE_INFINITY;
+  /** The session's `offsetMs` at its arrival. */
+  readonly #offsetMs: number;
   readonly #session: CallSession<M>;
   /** The frames that were sent but not consumed, starting with part `#consumed`. */
   #sent: SentFrame<M>[] = [];
@@ -64,6 +67,7 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
   constructor(session: CallSession<M>, id: number, message: M, startByMs: number, endsMs: number) {
     super(message, startByMs, endsMs);
     this.#session = session;
+    this.#offsetMs = session.offsetMs;
     this.id = id;
   }
 
@@ -79,6 +83,20 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
     return this.#session.readUntilMs;
   }
 
+  /** The part of its delay that only a later and faster frame has revealed. */
+  get #revealedDelayMs(): number {
+    return Math.max(0, this.#offsetMs - this.#session.offsetMs);
+  }
+
+  /** The time that was left at its arrival, if the link has no steady delay. */
+  get leftMs(): number {
+    return this.#leftMs - this.#revealedDelayMs;
+  }
+
+  set leftMs(ms: number) {
+    this.#leftMs = ms;
+  }
+
   /** True if the steady delay may have used up the timeout. The call then awaits a measurement. */
   get isInDoubt(): boolean {
     return this.leftMs > 0 && this.#session.steadyDelayMs >= this.leftMs;
@@ -86,7 +104,8 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
 
   /** The measurement and the call take a round trip each, so each has half of the time. */
   override get startByMs(): number {
-    return super.startByMs - (this.isInDoubt ? this.leftMs / 2 : this.#session.steadyDelayMs);
+    const doubtMs = this.isInDoubt ? this.leftMs / 2 : this.#session.steadyDelayMs;
+    return super.startByMs - this.#revealedDelayMs - doubtMs;
   }
 
   get isBlocked(): boolean {

@@ -76,3 +76,14 @@ test("without a `check`, a refusal that arrives in time ends the doubt", () => {
   request(1, 4_000, 300);
   expect(next(4_001)).toBe(1);
 });
+
+test.each([
+  ["has timed out", 15_000, undefined],
+  ["has time left", 16_000, 0],
+])("when the backlog of the handshake has gone, a held request %s", (_, timeoutMs, started) => {
+  const { request, receive, next } = opened(9_500, 10_000);
+  request(0, 10_000, timeoutMs);
+  expect(next(20_000)).toBeUndefined();
+  receive({ kind: "hello", sentMs: 25_500 }, 25_501);
+  expect(next(25_501)).toBe(started);
+});
