@@ -526,3 +526,12 @@ test("a running sender's reading stays fresh when another withdraws a newer one"
   await sleep(10);
   expect(early.shown()).toBe("20 fresh");
 });
+
+test("another sender's reading stays fresh when a subscriber withdraws its own at once", async () => {
+  const { controller } = network(Level);
+  const [a, b] = [await controller(), await controller({ reads: true })];
+  await a.set(20);
+  await b.set(4, "A", 0);
+  b.plexus.withdraw(Level, "A");
+  expect(shownIn(b.state, "A")).toBe("20 fresh");
+});
