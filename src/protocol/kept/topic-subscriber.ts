@@ -286,7 +286,7 @@ export class TopicSubscriber<T> {
     sender.refusedKeys = part.refusedKeys;
     this.#setUnheard(sender, false);
     this.#updateLiveness(sender, { kind: "sign" }, nowMs);
-    if (!hadSnapshot) this.view.conflicts?.heard(id);
+    if (!hadSnapshot) this.view.conflicts?.markAlive(id);
     this.#applyValues(part, gaps);
     gaps.snapshotApplied(part, knownUpTo, nowMs, isInternal);
     if (part.alive !== undefined) this.view.prune(id, part.alive, part.latest);
