@@ -71,6 +71,8 @@ export interface Check extends Addressed {
   readonly fromId: number;
   readonly belowId: number;
   readonly calls: readonly CallProgress[];
+  /** As in `hello`. It shows whether the frames before this one were slower. */
+  readonly sentMs?: number | undefined;
 }
 
 export interface CallProgress {

@@ -129,7 +129,13 @@ function readControl(
       for (let left = next(); left > 0; left--) {
         calls.push({ id: next(), received: next(), consumed: next() });
       }
-      return { kind: "check", address, ...range, calls };
+      return {
+        kind: "check",
+        address,
+        ...range,
+        calls,
+        sentMs: reader.isAtEnd ? undefined : next(),
+      };
     }
     case callKinds.bye:
       return { kind: "bye", address };

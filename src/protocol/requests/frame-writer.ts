@@ -115,6 +115,7 @@ function writeControl(writer: ByteWriter, frame: ControlFrame): void {
     case "check":
       write(frame.token, frame.beat, frame.fromId, frame.belowId, frame.calls.length);
       for (const { id, received, consumed } of frame.calls) write(id, received, consumed);
+      if (frame.sentMs !== undefined) write(frame.sentMs);
       return;
     case "bye":
       return;

@@ -244,16 +244,18 @@ export class RequesterSession<M extends CallMessage> {
         if (call.context === undefined) this.start(call, nowMs);
         else call.context.runInAsyncScope(() => this.start(call, nowMs));
       }
+      // The first frame with the token shows the round trip to the responder.
+      if (this.#nextId === 0) this.sendHello(nowMs);
     }
     if (token !== this.#token) return;
     this.#beat = Math.max(this.#beat, beat);
-    if (this.#isCheckDue && !this.channel.isBlocked) this.#check();
+    if (this.#isCheckDue && !this.channel.isBlocked) this.#check(Math.floor(nowMs));
   }
 
-  #check(): void {
+  #check(sentMs: number): void {
     this.#isCheckDue = false;
     const all = this.#calls.values();
-    const head = { kind: "check", address: this.address, token: this.#token } as const;
+    const head = { kind: "check", address: this.address, token: this.#token, sentMs } as const;
     for (let at = 0, fromId = 0; at < all.length; at += checkedCallsMax) {
       const calls = all.slice(at, at + checkedCallsMax).map(progressOf);
       const belowId = all[at + checkedCallsMax]?.id ?? this.#nextId;

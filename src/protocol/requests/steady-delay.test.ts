@@ -65,16 +65,40 @@ test("after a lost `welcome` on a fast link, a `check` releases the request", ()
   request(0, 3_000, 300);
   expect([next(3_001), sent.at(-1)]).toMatchObject([undefined, { kind: "welcome", beat: 6 }]);
   const calls = [{ id: 0, received: 0, consumed: 0 }];
-  receive({ kind: "check", beat: 6, fromId: 0, belowId: 1, calls }, 3_003);
+  receive({ kind: "check", beat: 6, fromId: 0, belowId: 1, calls, sentMs: 3_002 }, 3_003);
   expect(next(3_003)).toBe(0);
 });
 
-test("without a `check`, a refusal that arrives in time ends the doubt", () => {
-  const { request, next } = opened(2_000, 1);
-  request(0, 3_000, 300);
-  expect(next(3_200)).toBeUndefined();
-  request(1, 4_000, 300);
-  expect(next(4_001)).toBe(1);
+test("a fast `check` between two backlogs does not hide their delay", () => {
+  const { request, receive, next } = opened(2_000, 2_500);
+  request(0, 2_500, 20_000);
+  const calls = [{ id: 0, received: 0, consumed: 0 }];
+  receive({ kind: "check", beat: 6, fromId: 0, belowId: 1, calls, sentMs: 5_001 }, 5_002);
+  expect(next(5_002)).toBe(0);
+  request(1, 5_100, 1_000);
+  expect(next(7_600)).toBeUndefined();
+});
+
+test("a lost cancellation does not count as a fast round trip", () => {
+  const { request, next } = opened(2_000, 2_500);
+  for (const id of [0, 1]) {
+    const sentMs = 3_000 + id * 1_000;
+    request(id, sentMs, 1_000);
+    expect([next(sentMs + 2_500), next(sentMs + 3_100)]).toEqual([undefined, undefined]);
+  }
+});
+
+test("a slow handshake shows even if the repeats of its `hello` were lost", () => {
+  const { request, next } = opened(0, 2_500);
+  request(0, 2_500, 1_000);
+  expect(next(5_000)).toBeUndefined();
+});
+
+test("a session that opened long ago on a fast link starts a request at once", () => {
+  const { request, receive, next } = opened(0, 1);
+  receive({ kind: "hello", sentMs: 2 }, 3);
+  request(0, 10_000, 300);
+  expect(next(10_001)).toBe(0);
 });
 
 test.each([

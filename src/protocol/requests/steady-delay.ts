@@ -1,17 +1,16 @@
 /**
- * Estimates the delay that even a session's fastest frame had. Arrival times alone cannot tell that
- * delay from a clock offset, but it is at most the round trip.
+ * Bounds the delay that even a session's fastest frame had. Arrival times alone cannot tell that
+ * delay from a clock offset, but it is at most the round trip: from the first `welcome` to a frame
+ * with its token, or from any `welcome` to its `check`. Only a frame that has arrived lowers the
+ * bound, so a lost frame cannot make a request start late.
  *
- * If an opening `hello` was sent over 100 ms after the first `welcome`, or the smallest delay has
- * grown, the responder subtracts that delay from a call's time, at most the round trip from
- * `welcome` to `check`. If no time remains, it holds the call for a new measurement, for at most
- * half of the call's time. The smallest delay grows by 0.1% of elapsed time, to allow for clock
- * drift.
+ * The responder subtracts the bound from a call's time. If no time remains, it holds the call for a
+ * new measurement, for at most half of the call's time. The bound grows with the smallest delay, by
+ * at most 0.1% of elapsed time, because a lasting delay looks like clock drift.
  */
-import { tickMs } from "./call-frame.ts";
 
-/** A handshake counts as slow if the requester still waits this long after the first `welcome`. */
-const slowHandshakeMs = 100;
+/** A shorter round trip counts as none, so that a brief pause costs a call no second round trip. */
+const ignoredMsMax = 250;
 /** How many of the last `welcome` frames a `check` can time. */
 const timedMax = 8;
 
@@ -19,11 +18,11 @@ export class SteadyDelay {
   /** The smallest difference between a frame's arrival time and its `sentMs`. */
   #offsetMs = 0;
   /** The part of that difference that counts as the clock offset. */
-  #clockMs = Number.POSITIVE_INFINITY;
+  #clockMs = Number.NEGATIVE_INFINITY;
   readonly #welcomedMs: number[] = [];
   #beat = 0;
 
-  /** 0 on a fast link. It may be too high, for example after a lost `welcome`, until `limit`. */
+  /** Infinite before the first round trip, and 0 after a fast one. */
   get ms(): number {
     return Math.max(0, this.#offsetMs - this.#clockMs);
   }
@@ -32,12 +31,6 @@ export class SteadyDelay {
   offsetChanged(offsetMs: number): void {
     this.#offsetMs = offsetMs;
     this.#clockMs = Math.min(this.#clockMs, offsetMs);
-  }
-
-  /** The requester had no `welcome` at `sentMs`. It repeats such a `hello` at each tick. */
-  stillOpening(sentMs: number, openedMs: number): void {
-    if (sentMs + this.#offsetMs - openedMs <= slowHandshakeMs) return;
-    this.#clockMs = Math.min(this.#clockMs, openedMs - sentMs - tickMs);
   }
 
   welcomed(beat: number, nowMs: number): void {
@@ -53,6 +46,7 @@ export class SteadyDelay {
 
   /** A round trip has taken at most this long. */
   limit(roundTripMs: number): void {
-    this.#clockMs = Math.max(this.#clockMs, this.#offsetMs - Math.max(0, roundTripMs));
+    const delayMs = roundTripMs > ignoredMsMax ? roundTripMs : 0;
+    this.#clockMs = Math.max(this.#clockMs, this.#offsetMs - delayMs);
   }
 }

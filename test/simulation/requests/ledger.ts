@@ -3,6 +3,9 @@ import { costOf, windowCost } from "../../../src/protocol/requests/call-frame.ts
 import type { Process } from "./process.ts";
 import type { World } from "./world.ts";
 
+/** A responder ignores a steady delay of up to 250 ms, and allows for clock drift. */
+const lateMsMax = 350;
+
 /** What the handler of a request does. */
 interface Plan {
   readonly partCount: number;
@@ -78,8 +81,6 @@ export class Request {
 
 export class Ledger {
   readonly requests = new Map<string, Request>();
-  /** The shortest delay of a frame with a time, by requester and responder; see `started`. */
-  readonly slackMs = new Map<string, number>();
   readonly #world: World;
 
   constructor(world: World) {
@@ -100,14 +101,13 @@ export class Ledger {
     request.executedBy = responder.id;
   }
 
-  /** A responder can know of a delay only as far as it exceeds that of the session's fastest frame. */
   started(name: string, responder: Process): void {
     this.executed(name, responder);
     const { askedMs, timeoutMs, cancelledAt } = this.#find(name);
     if (cancelledAt.has(responder.id))
       throw new Error(`R3: ${name} starts after its cancellation arrived`);
     const lateMs = this.#world.nowMs - askedMs - timeoutMs;
-    if (lateMs > (this.slackMs.get(`${name} ${responder.id}`) ?? 0) + 100) {
+    if (lateMs > lateMsMax) {
       throw new Error(`R3: ${name} starts ${Math.round(lateMs)} ms after its timeout`);
     }
   }

@@ -1,5 +1,5 @@
 /** World: requesters, responders and the network between them. Equal seeds give equal worlds. */
-import type { CallFrame } from "../../../src/protocol/requests/call-frame.ts";
+import { type CallFrame, isRequesterFrame } from "../../../src/protocol/requests/call-frame.ts";
 import { callRoles } from "../../../src/protocol/requests/call-mark.ts";
 import type { CallLimits } from "../../../src/protocol/requests/call-queue.ts";
 import { FrameReader } from "../../../src/protocol/requests/frame-reader.ts";
@@ -38,8 +38,10 @@ export class World {
   #replay: number;
   /** When the last frame on a connection arrives, so that none overtakes it. */
   readonly #lastMs = new Map<string, number>();
-  /** The shortest delay of a frame with a time in each session, and the request of each call. */
-  readonly #fastestMs = new Map<string, number>();
+  /** True if the path towards the responders has a backlog at times, also from the start. */
+  readonly #hasBacklogs: boolean;
+  #backlogMs = 0;
+  /** The request of each call. */
   readonly #calls = new Map<string, string>();
   #processCount = 0;
 
@@ -51,6 +53,8 @@ export class World {
     this.#isOrdered = this.isRolling || random.chance(0.6);
     this.#loss = this.isRolling ? 0 : random.pick([0, 0.01, 0.2]);
     this.#replay = this.isRolling ? 0 : random.pick([0, 0.05, 0.3]);
+    this.#hasBacklogs = !this.isRolling && seed % 4 === 0;
+    if (this.#hasBacklogs) this.#changeBacklog();
     this.limits = this.isRolling
       ? { concurrency: random.pick([5, 100]), waitingMax: 100_000 }
       : { concurrency: random.pick([1, 2, 100]), waitingMax: random.pick([0, 3, 1_000]) };
@@ -60,10 +64,15 @@ export class World {
   }
 
   live(): void {
-    while (this.nowMs < livedMs) {
+    const { random } = this;
+    // Behind a backlog, a session needs longer to open.
+    const pace = this.#hasBacklogs ? 4 : 1;
+    while (this.nowMs < pace * livedMs) {
       this.#act();
-      this.#run(this.random.between(0, this.random.pick([1, 20, 200])));
+      if (this.#hasBacklogs && random.onceIn(20)) this.#changeBacklog();
+      this.#run(pace * random.between(0, random.pick([1, 20, 200])));
     }
+    this.#backlogMs = 0;
     this.#loss = 0;
     this.#replay = 0;
     this.#startResponder();
@@ -87,12 +96,12 @@ export class World {
     const head = this.#writer.write(frame, 0, message && { sequence: 0, fields: undefined });
     const bytes = message ? joinBytes(head, message.bytes) : head;
     this.note(() => `${from} to ${to}: ${describe(frame)}`);
-    const sentMs = this.nowMs;
-    const arrive = (): void => this.#arrive(bytes, sentMs);
+    const arrive = (): void => this.#arrive(bytes);
+    const backlogMs = isRequesterFrame(frame) ? this.#backlogMs : 0;
     if (random.chance(this.#replay))
-      this.after(random.between(0, random.pick([50, 2 * longMs])), arrive);
+      this.after(backlogMs + random.between(0, random.pick([50, 2 * longMs])), arrive);
     if (random.chance(this.#loss)) return;
-    let atMs = this.nowMs + random.between(0.1, this.#isOrdered ? 5 : 40);
+    let atMs = this.nowMs + backlogMs + random.between(0.1, this.#isOrdered ? 5 : 40);
     if (this.#isOrdered) {
       atMs = Math.max(atMs, this.#lastMs.get(`${from} ${to}`) ?? 0);
       this.#lastMs.set(`${from} ${to}`, atMs);
@@ -116,7 +125,7 @@ export class World {
     this.#withdrawOffer(process, 4_000);
   }
 
-  #arrive(bytes: Uint8Array, sentMs: number): void {
+  #arrive(bytes: Uint8Array): void {
     const frame = this.#reader.read(bytes);
     if (frame === undefined) throw new Error(`a frame of kind ${bytes[0]} cannot be read`);
     const { from, to, session } = frame.address;
@@ -128,15 +137,11 @@ export class World {
       // One that arrives within a few milliseconds of the start cannot be known.
       this.after(30, () => request?.cancelledAt.add(to));
     }
-    receiver?.input(() => {
-      if (frame.kind === "hello" || frame.kind === "request") {
-        const fastestMs = Math.min(this.#fastestMs.get(key) ?? Infinity, this.nowMs - sentMs);
-        this.#fastestMs.set(key, fastestMs);
-        if (frame.kind === "request")
-          this.ledger.slackMs.set(`${textOf(frame.message)} ${to}`, fastestMs);
-      }
-      receiver.receive(frame);
-    });
+    receiver?.input(() => receiver.receive(frame));
+  }
+
+  #changeBacklog(): void {
+    this.#backlogMs = this.random.pick([0, 450, 2_500, 2_500]);
   }
 
   #act(): void {
