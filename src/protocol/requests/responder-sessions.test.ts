@@ -63,6 +63,13 @@ test("after a suspend, a reset lets only the requests be repeated that it has re
   expect(ends).toEqual(["lost", "unseen"]);
 });
 
+test("a requester without a request responds to the first `welcome` with `hello`", () => {
+  const sent = [];
+  const session = new RequesterSession(address, { send: (frame) => void sent.push(frame) }, 0);
+  for (const beat of [1, 2]) session.receive({ kind: "welcome", address, token: 1, beat }, beat);
+  expect(sent).toMatchObject([{ kind: "hello", token: 1, sentMs: 1 }]);
+});
+
 test("a request that was held up starts at a later `hello`", () => {
   const { queue, sessions, channel } = openResponder();
   const receive = (frame, nowMs) => sessions.receive({ address, ...frame }, nowMs, () => channel);

@@ -79,6 +79,16 @@ test("a fast `check` between two backlogs does not hide their delay", () => {
   expect(next(7_600)).toBeUndefined();
 });
 
+test("the first request has a slow handshake measured again, so that a short timeout need not wait", () => {
+  const { request, receive, next, sent } = opened(0, 150);
+  request(0, 490, 30_000);
+  expect([next(640), sent.at(-1)]).toMatchObject([0, { kind: "welcome", beat: 2 }]);
+  const calls = [{ id: 0, received: 0, consumed: 0 }];
+  receive({ kind: "check", beat: 2, fromId: 0, belowId: 1, calls, sentMs: 790 }, 940);
+  request(1, 1_000, 450);
+  expect(next(1_150)).toBe(1);
+});
+
 test("a lost cancellation does not count as a fast round trip", () => {
   const { request, next } = opened(2_000, 2_500);
   for (const id of [0, 1]) {

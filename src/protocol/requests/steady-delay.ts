@@ -21,10 +21,16 @@ export class SteadyDelay {
   #clockMs = Number.NEGATIVE_INFINITY;
   readonly #welcomedMs: number[] = [];
   #beat = 0;
+  #isChecked = false;
 
   /** Infinite before the first round trip, and 0 after a fast one. */
   get ms(): number {
     return Math.max(0, this.#offsetMs - this.#clockMs);
+  }
+
+  /** True if a call with this much time should have the round trip measured. A handshake can overstate it. */
+  needsProbe(leftMs: number): boolean {
+    return this.ms > Math.abs(leftMs) / 4 || (!this.#isChecked && this.ms > ignoredMsMax);
   }
 
   /** An offset that grows may be clock drift, or a delay that has lasted for a long time. */
@@ -41,6 +47,7 @@ export class SteadyDelay {
   /** A `check` has responded to the `welcome` with this beat. */
   checked(beat: number, nowMs: number): void {
     if (beat > this.#beat || beat <= this.#beat - timedMax) return;
+    this.#isChecked = true;
     this.limit(nowMs - (this.#welcomedMs[beat % timedMax] ?? Number.NEGATIVE_INFINITY));
   }
 
