@@ -3,8 +3,8 @@ import { costOf, windowCost } from "../../../src/protocol/requests/call-frame.ts
 import type { Process } from "./process.ts";
 import type { World } from "./world.ts";
 
-/** A responder ignores a steady delay of up to 250 ms, and allows for clock drift. */
-const lateMsMax = 350;
+/** A responder ignores a steady delay of up to this. */
+const slackMsMax = 250;
 
 /** What the handler of a request does. */
 interface Plan {
@@ -81,6 +81,8 @@ export class Request {
 
 export class Ledger {
   readonly requests = new Map<string, Request>();
+  /** The shortest delay of a frame with a time, by requester and responder; see `started`. */
+  readonly slackMs = new Map<string, number>();
   readonly #world: World;
 
   constructor(world: World) {
@@ -101,13 +103,15 @@ export class Ledger {
     request.executedBy = responder.id;
   }
 
+  /** A request may start late by the delay of its session's fastest frame, up to `slackMsMax`. */
   started(name: string, responder: Process): void {
     this.executed(name, responder);
     const { askedMs, timeoutMs, cancelledAt } = this.#find(name);
     if (cancelledAt.has(responder.id))
       throw new Error(`R3: ${name} starts after its cancellation arrived`);
     const lateMs = this.#world.nowMs - askedMs - timeoutMs;
-    if (lateMs > lateMsMax) {
+    const slackMs = Math.min(this.slackMs.get(`${name} ${responder.id}`) ?? 0, slackMsMax);
+    if (lateMs > slackMs + 100) {
       throw new Error(`R3: ${name} starts ${Math.round(lateMs)} ms after its timeout`);
     }
   }

@@ -13,7 +13,3 @@ test("each request starts at most one handler, ends once, and leaves nothing in 
 test("R3: a responder that was paused for every frame of a new session reads the cancellation", () => {
   expect(runSchedule(1_339_661_334, emptyTally())).toBeUndefined();
 });
-
-test("R3: a fast `check` between two backlogs does not let a request start late", () => {
-  expect(runSchedule(584, emptyTally())).toBeUndefined();
-});

@@ -41,7 +41,8 @@ export class World {
   /** True if the path towards the responders has a backlog at times, also from the start. */
   readonly #hasBacklogs: boolean;
   #backlogMs = 0;
-  /** The request of each call. */
+  /** The shortest delay of a frame with a time in each session, and the request of each call. */
+  readonly #fastestMs = new Map<string, number>();
   readonly #calls = new Map<string, string>();
   #processCount = 0;
 
@@ -96,7 +97,8 @@ export class World {
     const head = this.#writer.write(frame, 0, message && { sequence: 0, fields: undefined });
     const bytes = message ? joinBytes(head, message.bytes) : head;
     this.note(() => `${from} to ${to}: ${describe(frame)}`);
-    const arrive = (): void => this.#arrive(bytes);
+    const sentMs = this.nowMs;
+    const arrive = (): void => this.#arrive(bytes, sentMs);
     const backlogMs = isRequesterFrame(frame) ? this.#backlogMs : 0;
     if (random.chance(this.#replay))
       this.after(backlogMs + random.between(0, random.pick([50, 2 * longMs])), arrive);
@@ -125,7 +127,7 @@ export class World {
     this.#withdrawOffer(process, 4_000);
   }
 
-  #arrive(bytes: Uint8Array): void {
+  #arrive(bytes: Uint8Array, sentMs: number): void {
     const frame = this.#reader.read(bytes);
     if (frame === undefined) throw new Error(`a frame of kind ${bytes[0]} cannot be read`);
     const { from, to, session } = frame.address;
@@ -137,7 +139,15 @@ export class World {
       // One that arrives within a few milliseconds of the start cannot be known.
       this.after(30, () => request?.cancelledAt.add(to));
     }
-    receiver?.input(() => receiver.receive(frame));
+    receiver?.input(() => {
+      if (frame.kind === "hello" || frame.kind === "request") {
+        const fastestMs = Math.min(this.#fastestMs.get(key) ?? Infinity, this.nowMs - sentMs);
+        this.#fastestMs.set(key, fastestMs);
+        if (frame.kind === "request")
+          this.ledger.slackMs.set(`${textOf(frame.message)} ${to}`, fastestMs);
+      }
+      receiver.receive(frame);
+    });
   }
 
   #changeBacklog(): void {
