@@ -173,10 +173,9 @@ async function visitor() {
 }
 
 /** Shows all state, and sends requests. */
-function panel() {
+async function panel() {
   void visitor();
   reactTo(types.pressureIn("bar"));
-  void types.heat().then(reactTo);
   const { typeName, namespace, codec } = Reading;
   const options = {
     keep: ({ entity }: { entity: string }) => entity,
@@ -189,6 +188,7 @@ function panel() {
   repeat(1_500, () => ask(types.Dose));
   repeat(1_000, () => ask(types.Rinse));
   repeat(1_000, () => ask(types.Pump));
+  reactTo(await types.heat());
   return terminated;
 }
 
