@@ -10,6 +10,8 @@ import { errorMsMax } from "./pending-order.ts";
 interface Reading {
   readonly sender: string | undefined;
   readonly sentMs: number;
+  /** Its timestamp. `sentMs` is later if all messages of its sender have been late. */
+  readonly sentAtMs: number;
   readonly recordedMs: number;
 }
 
@@ -21,8 +23,10 @@ export class OvertakenSnapshots {
   /** By sender, topic and key. */
   readonly #hidden = new Set<string>();
 
-  addLate({ topic, key, sender, timeMs: recordedMs }: MessageEvent, sentMs: number): void {
-    evictOldest(this.#readings.set(`${topic} ${key}`, { sender, sentMs, recordedMs }), keysMax);
+  addLate(event: MessageEvent, sentMs: number): void {
+    const { topic, key, sender, sentAtMs = sentMs, timeMs: recordedMs } = event;
+    const reading = { sender, sentMs, sentAtMs, recordedMs };
+    evictOldest(this.#readings.set(`${topic} ${key}`, reading), keysMax);
     this.#hidden.delete(`${sender} ${topic} ${key}`);
   }
 
@@ -51,6 +55,6 @@ export class OvertakenSnapshots {
     if (reading === undefined || reading.sender === sender) return false;
     // A reading from the future was recorded before the clock was set back.
     if (reading.sentMs > timeMs + errorMsMax) return false;
-    return sentAtMs < reading.sentMs && timeMs < reading.recordedMs;
+    return sentAtMs < Math.min(reading.sentMs, reading.sentAtMs) && timeMs < reading.recordedMs;
   }
 }

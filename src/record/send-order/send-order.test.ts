@@ -252,6 +252,19 @@ test("the runs of a sleeper keep their times, in whichever order they arrive", a
   expect(await shown(path)).toEqual([0, "4 at 10", "2 at 20", "1 at 30", "expired at 45"]);
 });
 
+test.each([
+  ["older", 0.5, [0, "1 at 2"]],
+  ["newer", 1.5, [0, "1 at 2", "7 at 3"]],
+])("another sender's snapshot that is %s than a late reading", async (_, second, expected) => {
+  const path = await logOf([
+    live(0),
+    live(7, { sender: "b", role: "snapshot", timeMs: at(3), sentAtMs: at(second) }),
+    // All messages of its sender have been late so far, so its age is too low.
+    queued(2, 4, { sequence: 1, sentAtMs: at(1) }),
+  ]);
+  expect(await shown(path)).toEqual(expected);
+});
+
 test("interleaved backlogs fill an outage", async () => {
   const path = await logOf([
     live(0),
