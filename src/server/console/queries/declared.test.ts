@@ -1,10 +1,12 @@
 /** A declared `staleAfterMs` in histories that are thinned, split, or filled late. */
 import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
+import { Network } from "plexo/network";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { startMs, topic } from "../../../../test/support/console/events.ts";
 import { Catalog } from "../../catalog/catalog.ts";
+import { Values } from "../../http/values.ts";
 import { Eras, leadMs } from "../eras.ts";
 import { Store } from "../history/store.ts";
 import { EraQueries } from "./era-queries.ts";
@@ -124,4 +126,31 @@ test("a truncated payload does not count as unreadable", async () => {
   send(0, 0, { payload: codec.encode({ tank: "A".repeat(100_000), degrees: 7 }) });
   send(1, 1, { payload: Buffer.from("{}") });
   expect([await reasonAt(0), await reasonAt(1)]).toEqual([undefined, "unreadable"]);
+});
+
+test("a value does not expire with an earlier one that the server's replica still has", async () => {
+  const Brief = new Neuron("Temperature", "dev.cellar", codec, { keep: "tank", staleAfterMs: 50 });
+  const plexus = new Plexus();
+  const catalog = new Catalog(plexus, { types: [Brief] as never });
+  const ignore = () => {};
+  const served = new Values(catalog, ignore, ignore, ignore);
+  const network = new Network(plexus);
+  onTestFinished(async () => {
+    network.close();
+    await served.close();
+    await plexus.close();
+  });
+  const live = new Eras(new Store({ bytesMax: 2 ** 20, declarations: catalog.declarations }));
+  const options = { live, log: undefined, catalog, network, places: [], troubles: () => [] };
+  const { handlers } = new EraQueries(options);
+  await plexus.transmit(Brief, { tank: "A", degrees: 7 });
+  await expect.poll(() => served.judge(topic, "A")[0]?.stale?.reason).toBe("expired");
+  const [{ entry }] = served.judge(topic, "A");
+  const shownAfter = async (sequence) => {
+    const about = { topic, key: "A", sender: entry.sender, sequence, payload: entry.value };
+    live.add({ kind: "message", role: "snapshot", timeMs: Date.now(), ...about } as never);
+    return (await handlers.values({ topic, limit: 1 })).entries[0];
+  };
+  expect((await shownAfter(entry.sequence)).stale?.reason).toBe("expired");
+  expect((await shownAfter(entry.sequence + 1)).stale).toBeUndefined();
 });

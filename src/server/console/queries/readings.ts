@@ -90,6 +90,11 @@ function withStale(reading: Reading, judged: Candidate | undefined): Reading {
   const { stale, doubt, entry } = judged ?? {};
   const isOwnDoubt = doubt !== undefined && entry?.sender === reading.source.sender.id;
   if (stale === undefined || (reading.problem && !isOwnDoubt)) return reading;
+  // After a loss, the history may get a snapshot before the replica does.
+  const isOfEarlier =
+    entry?.sender === reading.source.sender.id &&
+    Number(entry?.sequence) < Number(reading.message?.sequence);
+  if (stale.reason === "expired" && isOfEarlier) return reading;
   const isHidden = stale.reason === "unreadable" && !doubt && stale !== entry?.stale;
   const status = isHidden ? "replaced" : stale.reason;
   return { ...reading, problem: { status, timeMs: stale.sinceMs, sinceMs: undefined } };
