@@ -7,6 +7,8 @@ export interface ControlSink {
   readonly id: PlexusId;
   /** The human-readable name that goes with the values of a topic, if any. */
   nameFor(topic: string): string | undefined;
+  /** See `KeptProtocolOptions.isPreparing`. */
+  isPreparing?(topic: string): boolean;
   readonly channels: readonly Channel[];
   /** Returns the number for the next flooded message. */
   nextNumber(): number;

@@ -166,8 +166,9 @@ export class ReplyScheduler {
     if (wantsBeat) this.#parts.heartbeats.send([this.#routeTo(ids, channel)]);
   }
 
-  /** @returns False if it is not known yet to which peers the `Follow` is forwarded. */
+  /** @returns False if it is not known yet which values there are, or to which peers the `Follow` is forwarded. */
   #sendFollowAck(follows: ReadonlyMap<PlexusId, Follow>, route: Route): boolean {
+    if (this.#sink.isPreparing?.(this.#topic)) return false;
     // All the requests arrived on the same channel, so the first represents them.
     const [first] = follows.values();
     const channels = first === undefined ? [] : this.#parts.forwardChannels(first, route);
