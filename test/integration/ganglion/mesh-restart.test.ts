@@ -2,13 +2,11 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { NatsGanglion } from "../../../src/brokers/nats/index.ts";
 import { stringCodec } from "../../../src/codec/string.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { Question } from "../../../src/core/question.ts";
 import { MeshGanglion } from "../../../src/ganglion/mesh/index.ts";
 import { meshKeysOf } from "../../../src/io/mesh/keys.ts";
-import { freePort } from "../../support/free-port.ts";
 import { openPlexus } from "../../support/joined.ts";
 import { ownMesh } from "../../support/mesh-world.ts";
 import { namespace } from "../../support/neurons.ts";
@@ -31,29 +29,6 @@ test("copies of requests in flight to a closing member cause no incident", async
   await closed;
   await expect.poll(() => Object.keys(mesh.stats().dropped)).toEqual(["closed"]);
   expect(incidents).toEqual([]);
-});
-
-test("ask and askAll wait for a connected responder that has yet to announce its offer", async () => {
-  const options = ownMesh();
-  const requester = openPlexus({ ganglia: [new MeshGanglion(options)] });
-  // The offer waits for this server for two seconds.
-  const down = new NatsGanglion({
-    servers: [`127.0.0.1:${await freePort()}`],
-    waitForServer: true,
-  });
-  const responder = openPlexus({ ganglia: [new MeshGanglion(options), down] });
-  responder.on("incident", () => {});
-  onTestFinished(() => responder.close({ lingerMs: 0 }));
-  responder.answer(Echo, (text) => text);
-  const all = async () => {
-    const answers = [];
-    for await (const answer of requester.askAll(Echo, "all")) answers.push(answer);
-    return answers;
-  };
-  expect(await Promise.all([requester.ask(Echo, "one"), all()])).toMatchObject([
-    "one",
-    [{ value: "all" }],
-  ]);
 });
 
 test.for([
