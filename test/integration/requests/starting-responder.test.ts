@@ -46,7 +46,9 @@ test("ask and askAll wait for it", async () => {
 test("the requests of other types do not wait for it", async () => {
   const { responder, requester } = await open();
   let count = 0;
-  const timer = setInterval(() => responder.answer(questionOf(`T${count++}`), (text) => text), 200);
+  const answerNext = () => responder.answer(questionOf(`T${count++}`), (text) => text);
+  answerNext();
+  const timer = setInterval(answerNext, 200);
   onTestFinished(() => clearInterval(timer));
   // Otherwise the search would last ten seconds.
   const signal = AbortSignal.timeout(9_000);
