@@ -93,3 +93,11 @@ test("replies to probes do not prolong the wait for a silent plexus", () => {
   expect(sync.result(() => channels, 2_499).isOver).toBe(false);
   expect(sync.result(() => channels, 2_500)).toMatchObject({ isOver: true, missing: ["silent"] });
 });
+
+test("nor does a probe that a bridge forwards back to the subscriber", () => {
+  const sync = new InitialSync(0);
+  const channels = [channelOf(["bridge", "silent"])];
+  for (const nowMs of [0, 500]) sync.handleFollowAck(here("bridge"), -1, nowMs, channels);
+  sync.handleFollowAck(here("bridge", { others: ["me"] }), -1, 2_000, channels);
+  expect(sync.result(() => channels, 2_500)).toMatchObject({ isOver: true, missing: ["silent"] });
+});

@@ -311,7 +311,12 @@ export class TopicSubscriber<T> {
       if (followNumber >= number) sender.liveness.probeAnswered(atMs);
       if (sender.ages.acknowledged(followNumber)) this.#requestDisputed(sender);
     }
-    this.#initialSync?.handleFollowAck(message, sender?.gaps.upTo ?? -1, nowMs);
+    this.#initialSync?.handleFollowAck(
+      message,
+      sender?.gaps.upTo ?? -1,
+      nowMs,
+      this.#owner.channels,
+    );
     this.#checkInitialSync(nowMs);
   }
 
