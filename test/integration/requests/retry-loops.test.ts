@@ -1,6 +1,7 @@
 /** A loop that repeats a failed request at once must let its program read the network. */
 import type { Plexus } from "plexo";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
+import { systemClock } from "../../../src/io/clock.ts";
 import { nextTask } from "../../../src/io/fake-timers.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { quietPlexus } from "../../support/wired.ts";
@@ -54,6 +55,8 @@ describe.each([
   });
 
   test("while its own handler fails", async () => {
+    // After a stall of 25 ms, a responder reads its sockets before it starts a handler.
+    vi.spyOn(systemClock, "nowMs").mockReturnValue(systemClock.nowMs());
     const plexus = quietPlexus();
     await plexus.answer(SetTarget, () => Promise.reject(new Error("no reading yet"))).ready;
     await expectBrake(() => call(plexus), { name: "AnswerError" });
