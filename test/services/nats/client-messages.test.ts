@@ -51,10 +51,19 @@ test.each(["SIGKILL", "SIGTERM"] as const)(
   async (signal) => {
     needs("POSIX signals");
     const { nats, url } = await startStream();
-    const args = [url, "--log", makeFolder()("log.mcap"), "--max-size", "1GB"];
+    const path = makeFolder();
+    const args = [
+      url,
+      "--log",
+      path("log.mcap"),
+      "--max-size",
+      "1GB",
+      "--token-file",
+      path("token"),
+    ];
     let served = await startServe(args);
     const balancer = await relayTo(served.socketUrl);
-    const machine = pageOf(`ws://${balancer.address}`, { token: () => served.token, ...quickly });
+    const machine = pageOf(`ws://${balancer.address}`, { token: served.token, ...quickly });
     const echoes: unknown[] = [];
     await machine.react(Sale, (sale) => void echoes.push(sale)).ready;
     await machine.transmit(Sale, 0);
