@@ -89,15 +89,8 @@ test("it waits no longer for one whose line has gone", () => {
 test("replies to probes do not prolong the wait for a silent plexus", () => {
   const sync = new InitialSync(0);
   const channels = [channelOf(["x", "silent"])];
-  for (const nowMs of [0, 500, 1_000, 2_000]) sync.handleFollowAck(here("x"), -1, nowMs);
+  for (const nowMs of [0, 500, 1_000, 2_000])
+    sync.handleFollowAck(here("x"), -1, nowMs, () => channels);
   expect(sync.result(() => channels, 2_499).isOver).toBe(false);
-  expect(sync.result(() => channels, 2_500)).toMatchObject({ isOver: true, missing: ["silent"] });
-});
-
-test("nor does a probe that a bridge forwards back to the subscriber", () => {
-  const sync = new InitialSync(0);
-  const channels = [channelOf(["bridge", "silent"])];
-  for (const nowMs of [0, 500]) sync.handleFollowAck(here("bridge"), -1, nowMs, channels);
-  sync.handleFollowAck(here("bridge", { others: ["me"] }), -1, 2_000, channels);
   expect(sync.result(() => channels, 2_500)).toMatchObject({ isOver: true, missing: ["silent"] });
 });

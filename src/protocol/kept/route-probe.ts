@@ -23,9 +23,13 @@ export class RouteProbe {
     this.#replies = new InitialSync(nowMs, true);
   }
 
-  handleFollowAck(message: FollowAck, nowMs: number): void {
+  handleFollowAck(
+    message: FollowAck,
+    nowMs: number,
+    currentChannels: () => readonly Channel[],
+  ): void {
     this.senders.delete(message.from);
-    this.#replies.handleFollowAck(message, Number.POSITIVE_INFINITY, nowMs);
+    this.#replies.handleFollowAck(message, Number.POSITIVE_INFINITY, nowMs, currentChannels);
   }
 
   /**

@@ -521,3 +521,34 @@ test("a snapshot proves an age only after its sender has acknowledged the subscr
   expect(following.sentAfterMsOf("x")).toBe(5_000);
   expect(following.sentAfterMsOf("y")).toBe(Number.NEGATIVE_INFINITY);
 });
+
+describe("the initial sync", () => {
+  const here = (name, others = []) => ({
+    from: name,
+    names: [name],
+    others,
+    isSure: true,
+    latest: -1,
+  });
+
+  test("does not visit all channels for each reply", () => {
+    const names = Array.from({ length: 1_000 }, (_, index) => `client ${index}`);
+    const channels = vi.fn(() => names.map((name) => ({ name: "me", peers: new Set([name]) })));
+    const ready = vi.fn();
+    const server = Object.defineProperty({ ...owner, ready }, "channels", { get: channels });
+    const following = new TopicSubscriber(new SubscriberView(10, () => {}), server, 0);
+    for (const name of names) following.handleFollowAck(here(name), 1);
+    expect(ready).toHaveBeenCalledOnce();
+    expect(channels.mock.calls.length).toBeLessThan(10);
+  });
+
+  test("is not prolonged by a probe that a bridge forwards back", () => {
+    const channels = [{ name: "me", peers: new Set(["bridge", "silent"]) }];
+    const reader = { ...owner, channels, ready: vi.fn() };
+    const following = new TopicSubscriber(new SubscriberView(10, () => {}), reader, 0);
+    for (const nowMs of [0, 500]) following.handleFollowAck(here("bridge"), nowMs);
+    following.handleFollowAck(here("bridge", ["me"]), 2_000);
+    following.wake(2_500);
+    expect(reader.ready.mock.calls).toMatchObject([[{ missing: ["silent"] }]]);
+  });
+});

@@ -300,8 +300,9 @@ export class TopicSubscriber<T> {
 
   /** @param followNumber The number of the `Follow` that is acknowledged. */
   handleFollowAck(message: FollowAck, nowMs: number, followNumber = 0): void {
+    const currentChannels = (): readonly Channel[] => this.#owner.channels;
     if (this.#routeProbe !== undefined && followNumber >= this.#routeProbe.followNumber) {
-      this.#routeProbe.handleFollowAck(message, nowMs);
+      this.#routeProbe.handleFollowAck(message, nowMs, currentChannels);
     }
     if (message.latest >= 0) evictOldest(this.#acknowledgers.add(message.from), sendersMax);
     const sender = this.#senders.get(message.from);
@@ -311,12 +312,7 @@ export class TopicSubscriber<T> {
       if (followNumber >= number) sender.liveness.probeAnswered(atMs);
       if (sender.ages.acknowledged(followNumber)) this.#requestDisputed(sender);
     }
-    this.#initialSync?.handleFollowAck(
-      message,
-      sender?.gaps.upTo ?? -1,
-      nowMs,
-      this.#owner.channels,
-    );
+    this.#initialSync?.handleFollowAck(message, sender?.gaps.upTo ?? -1, nowMs, currentChannels);
     this.#checkInitialSync(nowMs);
   }
 
