@@ -8,7 +8,7 @@ export interface ControlSink {
   /** The human-readable name that goes with the values of a topic, if any. */
   nameFor(topic: string): string | undefined;
   /** See `KeptProtocolOptions.isPreparing`. */
-  isPreparing?(topic: string, key: string): boolean;
+  isPreparing?(topic: string, keys: readonly string[] | undefined): boolean;
   readonly channels: readonly Channel[];
   /** Returns the number for the next flooded message. */
   nextNumber(): number;

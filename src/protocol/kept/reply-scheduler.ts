@@ -169,7 +169,7 @@ export class ReplyScheduler {
   /** @returns False if it is not known yet which values there are, or to which peers the `Follow` is forwarded. */
   #sendFollowAck(follows: ReadonlyMap<PlexusId, Follow>, route: Route): boolean {
     for (const { keys } of follows.values())
-      if (keys?.some((key) => this.#sink.isPreparing?.(this.#topic, key))) return false;
+      if (this.#sink.isPreparing?.(this.#topic, keys)) return false;
     // All the requests arrived on the same channel, so the first represents them.
     const [first] = follows.values();
     const channels = first === undefined ? [] : this.#parts.forwardChannels(first, route);

@@ -43,6 +43,14 @@ test("ask and askAll wait for it", async () => {
   expect(await Promise.all(replies)).toMatchObject(["one", [{ value: "all" }]]);
 });
 
+test("so does a requester that has too many types to list them", async () => {
+  const { responder, requester } = await open();
+  responder.answer(Echo, (text) => text);
+  for (let index = 0; index < 100; index++)
+    requester.ask(questionOf(`T${index}`), "other").catch(() => {});
+  expect(await requester.ask(Echo, "one")).toBe("one");
+});
+
 test("the requests of other types do not wait for it", async () => {
   const { responder, requester } = await open();
   let count = 0;
