@@ -376,3 +376,24 @@ test("only senders acknowledge the probe of a subscriber whose heartbeats are la
   });
   expect(acknowledgements).toEqual([1, 0]);
 });
+
+test("on a broadcast channel, a follow that waits for a value does not delay the others", () => {
+  const channel = { ...channelTo("waiting", "other"), isShared: true, isBroadcastOnly: true };
+  const preparing = new Set(["A"]);
+  const isPreparing = (_topic, keys) => keys.some((key) => preparing.has(key));
+  const protocol = new KeptProtocol({ id: "me", channels: () => [channel], isPreparing });
+  const acknowledgedAt = (nowMs) => {
+    protocol.wake(nowMs);
+    return protocol.drain().flatMap(({ message }) => (message?.kind === "here" ? message.to : []));
+  };
+  protocol.peersChanged(0);
+  for (const [from, key] of Object.entries({ waiting: "A", other: "B" })) {
+    const follow = { kind: "follow", topic, from, hops: 0, number: 1, leaseMs: 30_000 };
+    const message = { ...follow, isNew: true, keys: [key] };
+    protocol.receive({ message, route: { channel, peer: from } }, 0);
+  }
+  expect(acknowledgedAt(1_000)).toEqual(["other"]);
+  preparing.clear();
+  protocol.serve(topic, new TopicCache(topic, new CacheBudget({ keysMax: 1, bytesMax: 1 })), 1_500);
+  expect(acknowledgedAt(2_000)).toEqual(["waiting"]);
+});

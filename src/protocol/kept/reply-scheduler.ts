@@ -154,8 +154,11 @@ export class ReplyScheduler {
     let wantsBeat = false;
     for (const id of ids) {
       const pending = this.#pending.get(id) ?? nothing;
+      const { follow } = pending;
       this.#pending.delete(id);
-      if (pending.follow !== undefined) follows.set(id, pending.follow);
+      if (follow && this.#sink.isPreparing?.(this.#topic, follow.keys))
+        this.schedule(id, { follow });
+      else if (follow) follows.set(id, follow);
       if (pending.since !== undefined) wanted.set(id, pending.since);
       wantsBeat ||= pending.wantsBeat;
     }
@@ -166,10 +169,8 @@ export class ReplyScheduler {
     if (wantsBeat) this.#parts.heartbeats.send([this.#routeTo(ids, channel)]);
   }
 
-  /** @returns False if it is not known yet which values there are, or to which peers the `Follow` is forwarded. */
+  /** @returns False if it is not known yet to which peers the `Follow` is forwarded. */
   #sendFollowAck(follows: ReadonlyMap<PlexusId, Follow>, route: Route): boolean {
-    for (const { keys } of follows.values())
-      if (this.#sink.isPreparing?.(this.#topic, keys)) return false;
     // All the requests arrived on the same channel, so the first represents them.
     const [first] = follows.values();
     const channels = first === undefined ? [] : this.#parts.forwardChannels(first, route);
