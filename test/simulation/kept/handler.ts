@@ -6,7 +6,7 @@ import { HandlerFilter } from "../../../src/protocol/kept/handler-filter.ts";
 import type { SubscriberView } from "../../../src/protocol/kept/subscriber-view.ts";
 import type { ViewedValue } from "../../../src/protocol/kept/viewed-value.ts";
 import type { Message } from "./network.ts";
-import { type Viewpoint, whyLater } from "./order.ts";
+import { mustBeatAmong, type Viewpoint, whyLater } from "./order.ts";
 import type { ServedValue } from "./values.ts";
 import type { World } from "./world.ts";
 
@@ -23,6 +23,7 @@ export interface HandlerOptions {
 
 export class Handler {
   readonly #world: World;
+  readonly #view: SubscriberView<number>;
   readonly #filter: HandlerFilter<ViewedValue<number>>;
   readonly #busyCount: number;
   readonly #queue: Message[] = [];
@@ -33,6 +34,7 @@ export class Handler {
 
   constructor(world: World, view: SubscriberView<number>, options: HandlerOptions) {
     this.#world = world;
+    this.#view = view;
     this.#busyCount = options.busyCount;
     this.#filter = new HandlerFilter({
       hasKeys: true,
@@ -85,7 +87,12 @@ export class Handler {
     const last = got.at(-1);
     if (last !== undefined && got.some(({ sent }) => sent === served.sent)) {
       if (last.sent === served.sent) throw new Error(`a handler gets ${number} twice in a row`);
-      const isReturn = whyLater(last, served, withoutAges) === "version";
+      const values = this.#view
+        .all(key)
+        .map((each) => this.#world.servedBy(each.sender ?? "", each.sequence));
+      const isReturn =
+        whyLater(last, served, withoutAges) === "version" &&
+        mustBeatAmong(values, last, served, withoutAges);
       if (isReturn && !isDurable)
         throw new Error(`a handler gets the command ${number} again after ${last.sent.number}`);
       truth.count(isReturn ? "settings returned to handlers" : "corrected handlers");

@@ -62,6 +62,7 @@ test.each([
   [704_883_722, "a burst of delayed snapshots used up the requests for an age"],
   [277_351_300, "a sender that has ended cannot correct the age of its unreadable value"],
   [563_389_868, "a handler stayed at a withdrawn setting, whose durability it learned late"],
+  [239_725_032, "a handler follows its state when a wrong clock puts three values in a cycle"],
 ])("seed %i passes, which has found that %s", { tags: "long" }, (seed) => {
   expect(runSchedule(seed, emptyTally())?.message).toBeUndefined();
 });

@@ -1,5 +1,5 @@
 /** What one subscriber must report for one key, once all changes have had time to arrive. */
-import { type Basis, type Viewpoint, whyLater } from "./order.ts";
+import { type Basis, mustBeatAmong, type Viewpoint, whyLater } from "./order.ts";
 import type { Program } from "./program.ts";
 import type { HeldValue } from "./receipts.ts";
 import type { Subscriber } from "./subscriber.ts";
@@ -156,21 +156,9 @@ function checkCurrent(keyCase: KeyCase, candidates: readonly ServedValue[]): voi
   }
 }
 
-/**
- * The protocol orders pairs of values. With wrong clocks, three pairs can form a cycle, and then it does not
- * define the last value. So `one` must beat `other` unless `other` may beat it by way of further values.
- */
 function mustBeat({ held, viewpoint }: KeyCase, one: ServedValue, other: ServedValue): boolean {
-  if (whyLater(one, other, viewpoint) === undefined) return false;
-  const beaten = new Set([other]);
-  for (const link of beaten) {
-    if (link !== other && whyLater(one, link, viewpoint) === undefined) return false;
-    for (const { served } of held) {
-      if (served === one || beaten.has(served)) continue;
-      if (whyLater(served, link, viewpoint) === undefined) beaten.add(served);
-    }
-  }
-  return true;
+  const values = held.map(({ served }) => served);
+  return mustBeatAmong(values, one, other, viewpoint);
 }
 
 function describe({ sent, sender, isRestored }: ServedValue): string {

@@ -35,6 +35,28 @@ export function whyLater(
   return mustOverrule(one, other, -aheadMs, viewpoint) ? "age" : undefined;
 }
 
+/**
+ * The protocol orders pairs of values. With wrong clocks, three pairs can form a cycle, and then it does not
+ * define the last value. So `one` must beat `other` unless `other` may beat it by way of further values.
+ */
+export function mustBeatAmong(
+  values: readonly ServedValue[],
+  one: ServedValue,
+  other: ServedValue,
+  viewpoint: Viewpoint,
+): boolean {
+  if (whyLater(one, other, viewpoint) === undefined) return false;
+  const beaten = new Set([other]);
+  for (const link of beaten) {
+    if (link !== other && whyLater(one, link, viewpoint) === undefined) return false;
+    for (const served of values) {
+      if (served === one || beaten.has(served)) continue;
+      if (whyLater(served, link, viewpoint) === undefined) beaten.add(served);
+    }
+  }
+  return true;
+}
+
 /** Whether the value with the lower version may seem to be the later one, by more than the tolerance. */
 function mayOverrule(low: ServedValue, high: ServedValue, behindMs: number): boolean {
   // Only a subscriber that knew the value before the restart has its true age.
