@@ -35,9 +35,12 @@ const { name, place, version, url, server, clients, store, valueMax, seed } = JS
 // A copy of this folder runs with the previous release, so it cannot import `Random` from src.
 const { random } = new SimNetwork({ seed, perform() {} });
 let serialCount = 0;
+/** True if messages were dropped since the last flush. The next one may reject for them, however late. */
+let hasUnflushedLoss = false;
 const node: Calls = server === undefined ? await openPlexus() : openClient();
 node.on("incident", ({ kind, message, topic, count = 1 }) => {
   const type = topic && typeOfTopic(topic);
+  if (kind === "dropped") hasUnflushedLoss = true;
   report("incident", { kind, message, type, lostCount: kind === "dropped" ? count : 0 });
 });
 const terminated = new Promise((resolve) => process.once("SIGTERM", resolve));
@@ -241,12 +244,18 @@ async function withdraw<T>(neuron: Neuron<T>, key: string, withdraws: string | u
   report("sent", { ...item, isWithdrawal: true, withdraws, clockMs: Date.now() });
   node.withdraw(neuron, key);
   // Only then is the deletion of a durable value on disk. Without that, it stays unconfirmed.
+  const hadLoss = hasUnflushedLoss;
+  if ((await flush()) || (hadLoss && (await flush()))) report("settled", { serial });
+}
+
+/** @returns False if messages may be lost. */
+function flush(): Promise<boolean> {
+  hasUnflushedLoss = false;
   const flushing = node instanceof Plexus ? node.flush() : Promise.resolve();
-  const isFlushed = await flushing.then(
+  return flushing.then(
     () => true,
     () => false,
   );
-  if (isFlushed) report("settled", { serial });
 }
 
 /** Opens a state, and reports all that it shows. Resolves when it is ready. */
