@@ -245,7 +245,10 @@ async function withdraw<T>(neuron: Neuron<T>, key: string, withdraws: string | u
   node.withdraw(neuron, key);
   // Only then is the deletion of a durable value on disk. Without that, it stays unconfirmed.
   const hadLoss = hasUnflushedLoss;
-  if ((await flush()) || (hadLoss && (await flush()))) report("settled", { serial });
+  let isFlushed = await flush();
+  // A loss during the first flush may be the withdrawal itself, which a second flush would hide.
+  if (!isFlushed && hadLoss && !hasUnflushedLoss) isFlushed = await flush();
+  if (isFlushed) report("settled", { serial });
 }
 
 /** @returns False if messages may be lost. */
