@@ -51,6 +51,8 @@ class Channel:
         self.message_bytes_max = 0
         self.ids = itertools.count(1)
         self.receivers: dict[int, Receiver] = {}
+        # The ids of the subscriptions and responders that the server has never accepted.
+        self.new_handlers: set[int] = set()
         self.calls: dict[int, asyncio.Future[object]] = {}
         self.tasks: set[asyncio.Future[object]] = set()
         self.scheduler = Scheduler(self.start_task)
@@ -142,6 +144,9 @@ class Channel:
         return type_id
 
     def end(self, command_id: int) -> None:
+        if command_id in self.new_handlers:
+            self.new_handlers.remove(command_id)
+            self.notify()
         if self.receivers.pop(command_id, None) is not None:
             self.send(format_line("end", id=command_id))
 

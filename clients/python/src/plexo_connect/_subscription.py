@@ -26,6 +26,7 @@ class Subscription(Command):
     ) -> None:
         self._takes_metadata = takes_metadata(handler)
         super().__init__(channel, neuron.topic, "subscribe", type=channel.declare(neuron))
+        channel.new_handlers.add(self._id)
         self.gaps = 0
         self._decode = neuron.codec.decode
         self._handler = handler
