@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import sys
 from collections import deque
+from collections.abc import Awaitable, Callable
 from contextlib import AsyncExitStack, closing, suppress
 from io import FileIO
 from pathlib import Path
@@ -110,8 +111,16 @@ class PrivateServer:
         assert process.stderr is not None
         self._cleanup.enter_context(process.stdout)
         self._cleanup.enter_context(process.stderr)
-        relay = asyncio.create_task(self._relay(process.stderr))
-        self._cleanup.push_async_callback(lambda: _end(process, lifeline, relay, self._stop_ms_max))
+        errors = process.stderr
+        relay = asyncio.create_task(self._relay(errors))
+
+        async def finish_relay() -> None:
+            # At its end, `asyncio.run` cancels all tasks before the client closes.
+            await (self._relay(errors) if relay.cancelled() else relay)
+
+        self._cleanup.push_async_callback(
+            lambda: _end(process, lifeline, finish_relay, self._stop_ms_max)
+        )
         return process.stdout
 
     async def _relay(self, output: IO[bytes]) -> None:
@@ -147,13 +156,16 @@ async def _read_line(output: IO[bytes]) -> str:
 
 
 async def _end(
-    process: Popen[bytes], lifeline: FileIO, relay: asyncio.Task[None], limit_ms: float | None
+    process: Popen[bytes],
+    lifeline: FileIO,
+    finish_relay: Callable[[], Awaitable[None]],
+    limit_ms: float | None,
 ) -> None:
     lifeline.close()
     try:
         with suppress(TimeoutError):
             async with asyncio.timeout(None if limit_ms is None else limit_ms / 1000):
-                await relay
+                await finish_relay()
                 await _wait_for_exit(process)
     finally:
         if process.poll() is None:
