@@ -40,14 +40,14 @@ async def block():
     async with connect(url, token=token or None) as client:
         await work(client)
 
-flush = block
-
 async def awaited():
     client = await connect(url, token=token)
     try:
         await work(client)
     finally:
         await client.close()
+
+flush = awaited
 
 async def background():
     task = asyncio.create_task(block())
@@ -82,13 +82,24 @@ async def test_each_message_arrives_once(server, client, types, child_pid, form)
     assert got == list(range(2001))
 
 
-async def test_a_client_that_is_never_closed_lets_the_program_end(server):
-    script = """
-import asyncio, sys
+@pytest.mark.parametrize(
+    "opening", ["connect(url, token=token)", "stack.enter_async_context(connect(url, token=token))"]
+)
+async def test_a_client_that_is_never_closed_lets_the_program_end(server, opening):
+    script = f"""
+import asyncio, contextlib, sys
 from plexo_connect import connect
 
+url, token = sys.argv[1:]
+stack = contextlib.AsyncExitStack()
+
 async def main():
-    client = await connect(sys.argv[1], token=sys.argv[2])
+    client = await {opening}
+    await client.ready()
+    while tasks := asyncio.all_tasks() - {{asyncio.current_task()}}:
+        for task in tasks:
+            task.cancel()
+        await asyncio.wait(tasks)
     await client.ready()
 
 asyncio.run(main())

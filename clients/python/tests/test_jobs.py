@@ -3,6 +3,7 @@
 import asyncio
 import json
 import math
+import os
 import re
 import signal
 import socket
@@ -37,6 +38,8 @@ class Nats:
     @contextmanager
     def paused(self):
         self._process.send_signal(signal.SIGSTOP)
+        # On a busy machine, its other threads keep running for a while.
+        os.waitpid(self._process.pid, os.WUNTRACED)
         try:
             yield
         finally:
@@ -293,3 +296,13 @@ async def test_a_job_beyond_the_size_limit_leaves_the_connection_open(nats, clie
 async def test_a_wrong_option_is_named(client, types, options):
     with pytest.raises(ValueError, match=list(options)[-1]):
         await client.transmit(types.count, 1, **options)
+
+
+async def test_a_job_is_stored_after_the_connection_was_cancelled(nats, server, types):
+    others = asyncio.all_tasks()
+    async with connect(server.url, token=TOKEN) as client:
+        await client.ready()
+        for task in asyncio.all_tasks() - others:
+            task.cancel()
+        await client.transmit(types.count, 1, confirm=True)
+    assert nats.count(types.count) == 1

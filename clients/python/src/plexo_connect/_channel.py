@@ -4,7 +4,8 @@ import asyncio
 import itertools
 import logging
 import os
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager
 from copy import copy
 from typing import Any, Protocol
 from weakref import WeakKeyDictionary
@@ -57,15 +58,45 @@ class Channel:
         self.tasks: set[asyncio.Future[object]] = set()
         self.scheduler = Scheduler(self.start_task)
         self._pid = os.getpid()
+        self._waiter_count = 0
+        # Set while the connection's task has ended.
+        self._restart: Callable[[], None] | None = None
         self._lines: list[Line] = []
         self._has_lines = asyncio.Event()
         self._changed = asyncio.Event()
         self._declarations: dict[bytes, tuple[int, bytes]] = {}
         self._type_ids: WeakKeyDictionary[Neuron[Any], dict[str | None, int]] = WeakKeyDictionary()
 
-    def open(self) -> None:
+    def open(self, keep_connected: Callable[[], Awaitable[None]]) -> None:
         self.failure = None
         self._pid = os.getpid()
+
+        def start() -> None:
+            self._restart = None
+            self.start_task(keep_connected()).add_done_callback(ended)
+
+        def ended(_: object) -> None:
+            self._restart = start
+            self._restart_if_needed()
+
+        start()
+
+    @contextmanager
+    def waiting_for_server(self) -> Iterator[None]:
+        """Restart the connection if `asyncio.run` has cancelled it with all other tasks.
+
+        Only a waiter does that, so a client that is never closed leaves no task behind.
+        """
+        self._waiter_count += 1
+        try:
+            self._restart_if_needed()
+            yield
+        finally:
+            self._waiter_count -= 1
+
+    def _restart_if_needed(self) -> None:
+        if self._restart is not None and self._waiter_count > 0 and self.failure is None:
+            self._restart()
 
     def check_process(self) -> None:
         if os.getpid() != self._pid:
@@ -189,7 +220,8 @@ class Channel:
     async def until(self, condition: Callable[[], object]) -> None:
         while not condition():
             self.check_open()
-            await self._changed.wait()
+            with self.waiting_for_server():
+                await self._changed.wait()
 
     def start_task(self, work: Awaitable[object]) -> asyncio.Future[object]:
         """Start a task that is cancelled when the client closes."""
