@@ -5,9 +5,10 @@ import sys
 from subprocess import PIPE
 
 import pytest
+from brewery import A
 from support import TOKEN, needs_posix, until
 
-from plexo_connect import Neuron
+from plexo_connect import Neuron, connect
 
 SCRIPT = """
 import asyncio, os, signal, sys
@@ -105,3 +106,13 @@ async def main():
 asyncio.run(main())
 """
     assert await run_script(script, server.url, TOKEN) == ""
+
+
+async def test_a_last_request_waits_for_the_new_connection(server, client, types):
+    await client.answer(types.cool, lambda _: "cooling").ready()
+    others = asyncio.all_tasks()
+    async with connect(server.url, token=TOKEN) as leaving:
+        await leaving.ready()
+        for task in asyncio.all_tasks() - others:
+            task.cancel()
+        assert await leaving.ask(types.cool, A) == "cooling"

@@ -59,6 +59,7 @@ class Channel:
         self.scheduler = Scheduler(self.start_task)
         self._pid = os.getpid()
         self._waiter_count = 0
+        self._connection_task: asyncio.Future[object] | None = None
         # Set while the connection's task has ended.
         self._restart: Callable[[], None] | None = None
         self._lines: list[Line] = []
@@ -73,13 +74,19 @@ class Channel:
 
         def start() -> None:
             self._restart = None
-            self.start_task(keep_connected()).add_done_callback(ended)
+            self._connection_task = self.start_task(keep_connected())
+            self._connection_task.add_done_callback(ended)
 
         def ended(_: object) -> None:
             self._restart = start
             self._restart_if_needed()
 
         start()
+
+    def can_send(self) -> bool:
+        """A cancelled connection counts as connected until its task runs, but sends nothing."""
+        task = self._connection_task
+        return self.is_connected and not (isinstance(task, asyncio.Task) and task.cancelling())
 
     @contextmanager
     def waiting_for_server(self) -> Iterator[None]:
